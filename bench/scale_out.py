@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
 
+import scale_out_capacity
 from feed import Connection
 from local_cluster import LocalCluster, checked, wait_until
 from stores import PAYLOAD, ROOT, extract, run
@@ -137,6 +138,7 @@ SECTIONS: dict[str, Callable[[argparse.Namespace], None]] = {
     "idle": idle,
     "appends": appends,
     "three-nodes": three_nodes,
+    **scale_out_capacity.SECTIONS,
 }
 
 

@@ -87,7 +87,8 @@ final class CommandCall<C> {
             return null;
         }
         int keyHash = AppendRequest.keyOf(stream).hash();
-        StoredEvent first = lookup.find(EventIds.derive(id.id(), stream, keyHash, 0)).orElse(null);
+        StoredEvent first =
+                lookup.find(EventIds.derive(id.id(), stream, keyHash, 0), keyHash).orElse(null);
         if (first == null) {
             return null;
         }

@@ -236,7 +236,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
             words.addAll(List.of("NAMES", names.size()));
             words.addAll(names);
         }
-        return dispatcher.startScan(words, ScanFields.OPTION, this::readPage);
+        return dispatcher.startScan(words, ScanFields.OPTION, range.scope(), this::readPage);
     }
 
     /** Converts to epoch milliseconds, clamped to the range from 0 to {@code Long.MAX_VALUE}. */

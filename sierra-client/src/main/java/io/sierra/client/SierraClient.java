@@ -16,8 +16,6 @@ import io.sierra.client.internal.sql.SharedPoll;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.EndPositionsCache;
 import io.sierra.client.internal.subscription.SubscriptionTask;
-import io.sierra.client.resp.RespConnection;
-import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.version.ExpectedVersion;
@@ -98,7 +96,6 @@ public final class SierraClient implements AutoCloseable {
                         nodes, connector, new DefaultExceptionFactory(), timeout, partitions);
         this.context =
                 new ClientContext(
-                        nodes,
                         connector,
                         dispatcher,
                         ConcurrentHashMap.newKeySet(),
@@ -141,9 +138,7 @@ public final class SierraClient implements AutoCloseable {
                 NEEDS_EVENT_ID.contains(name.toUpperCase(Locale.ROOT))
                         ? RemoteCall.UNKNOWN
                         : RemoteCall.IDEMPOTENT;
-        return dispatcher.startAsync(
-                new RemoteCall<>(RespConnection.encode(words), keyHash, RespReader::read),
-                reply -> reply);
+        return dispatcher.startAsync(RemoteCall.raw(words, keyHash), reply -> reply);
     }
 
     /**
@@ -330,12 +325,13 @@ public final class SierraClient implements AutoCloseable {
         private Duration timeout = DEFAULT_TIMEOUT;
         private Runnable onClose = () -> {};
         private boolean isLazy;
+        private boolean discovers = true;
 
         private Builder() {}
 
         /**
          * Sets the node addresses, as {@code host:port}. The default is {@code 127.0.0.1:9090}. Any
-         * node serves any call, but listing all nodes enables failover.
+         * node serves any call, and the client discovers the other nodes of a cluster.
          */
         public Builder nodes(String... addresses) {
             if (addresses.length == 0) {
@@ -343,6 +339,12 @@ public final class SierraClient implements AutoCloseable {
                         "nodes() requires at least one address, such as db1:9090");
             }
             nodes = Arrays.stream(addresses).map(NodeAddress::parse).toList();
+            return this;
+        }
+
+        /** Makes the client connect only to the addresses given to {@link #nodes}. */
+        public Builder withoutDiscovery() {
+            discovers = false;
             return this;
         }
 
@@ -420,7 +422,8 @@ public final class SierraClient implements AutoCloseable {
          * @throws RefusedException if all nodes reject the login
          */
         public SierraClient connect() {
-            NodeConnector connector = new NodeConnector(tls, user, password, name, nodes);
+            NodeConnector connector =
+                    new NodeConnector(tls, user, password, name, nodes, discovers);
             List<NodeAddress> candidates = new ArrayList<>(nodes);
             Collections.rotate(candidates, ThreadLocalRandom.current().nextInt(candidates.size()));
             if (isLazy) {
@@ -436,8 +439,11 @@ public final class SierraClient implements AutoCloseable {
                 try {
                     NodeConnector.OpenedConnection opened = connector.open(node);
                     opened.connection().close();
-                    return new SierraClient(
-                            candidates, connector, opened.partitions(), timeout, onClose);
+                    SierraClient client =
+                            new SierraClient(
+                                    candidates, connector, opened.partitions(), timeout, onClose);
+                    client.dispatcher.onConnected(node, opened.index());
+                    return client;
                 } catch (IOException e) {
                     if (connector.unreachable().isLoginRejected()) {
                         throw new RefusedException(e.getMessage() + " (" + node + ")");

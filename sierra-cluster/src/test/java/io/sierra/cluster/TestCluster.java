@@ -37,6 +37,11 @@ import org.jspecify.annotations.Nullable;
 public final class TestCluster implements AutoCloseable {
     private static final int LIMIT_SECONDS = 60;
 
+    static {
+        // Tests of former replicas must not race with their deletion.
+        System.setProperty("sierra.cleanupDelayMillis", "3600000");
+    }
+
     private final Path directory;
     private final List<String> addresses = new ArrayList<>();
     private final @Nullable LocalNode[] nodes;

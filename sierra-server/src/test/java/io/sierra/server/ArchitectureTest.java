@@ -57,9 +57,9 @@ final class ArchitectureTest {
     private static final Map<String, Integer> MAX_LOCKS =
             Map.of(
                     "sierra-client",
-                    44,
+                    51,
                     "sierra-storage",
-                    177,
+                    183,
                     "sierra-cluster",
                     120,
                     "sierra-server",

@@ -16,8 +16,10 @@ import io.sierra.storage.bucket.DamageListener;
 import io.sierra.storage.bucket.DamageNotes;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.bucket.FeatureGate;
+import io.sierra.storage.bucket.PartitionRemoval;
 import io.sierra.storage.bucket.Quorum;
 import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.internal.BucketSwap;
 import io.sierra.storage.bucket.internal.EventClock;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.IndexOptions;
@@ -26,7 +28,9 @@ import io.sierra.storage.internal.ReadCacheBudget;
 import io.sierra.storage.internal.TombstoneBudget;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.io.MappingCache;
+import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
@@ -155,7 +159,7 @@ public final class EventStore implements AutoCloseable {
             closeQuietly(e);
             throw e;
         }
-        this.reader = newReader();
+        this.reader = newReader(quorum != Quorum.ALONE);
     }
 
     /**
@@ -422,14 +426,27 @@ public final class EventStore implements AutoCloseable {
         }
     }
 
-    private StoreReader newReader() {
+    private StoreReader newReader(boolean isReplica) {
         List<Watermark> watermarks = new ArrayList<>();
         for (int id = 0; id < partitioning.partitionCount(); id++) {
             watermarks.add(bucketOf(id).watermark(id));
         }
         return new StoreReader(
                 partitioning,
-                id -> bucketOf(id).state().reader(id),
+                new StoreReader.BucketReaders() {
+                    @Override
+                    public BucketReader of(int partitionId) throws IOException {
+                        return bucketOf(partitionId).state().reader(partitionId);
+                    }
+
+                    @Override
+                    public <T> T read(int partitionId, MappedPages.Read<T> read)
+                            throws IOException {
+                        return isReplica
+                                ? bucketOf(partitionId).read(read)
+                                : MappedPages.read(read);
+                    }
+                },
                 watermarks,
                 id -> bucketOf(id).damageOf(id),
                 () -> anyDamage,
@@ -708,6 +725,10 @@ public final class EventStore implements AutoCloseable {
             if (bucket.state() instanceof Bucket.Open(BucketStore open)) {
                 all = all.and(open.eraseStatus(streamId));
             }
+            PartitionRemoval removal = bucket.removal();
+            if (removal != null && removal.isDeleting() && Features.hasOrders(features())) {
+                all = all.and(new EraseStatus(1, 0, clock.millis(), null));
+            }
         }
         return all;
     }
@@ -890,25 +911,14 @@ public final class EventStore implements AutoCloseable {
                                 + " already contains events, so its partition count, bucket count"
                                 + " and segment size cannot change");
             }
-            delete("buckets"); // first, because missing buckets are recreated on open
+            BucketSwap.deleteTree(
+                    device, "buckets"); // first, because missing buckets are recreated on open
             device.syncDirectory("");
             MetaFile.create(
                     device,
                     new Partitioning(
                             partitionCount, Math.min(partitioning.bucketCount(), partitionCount)),
                     segmentSizeBytes);
-        }
-    }
-
-    private void delete(String path) throws IOException {
-        try {
-            device.delete(path);
-        } catch (IOException _) { // a directory that is not empty
-            for (String name : device.list(path).reversed()) {
-                delete(path + "/" + name);
-            }
-            device.syncDirectory(path);
-            device.delete(path);
         }
     }
 

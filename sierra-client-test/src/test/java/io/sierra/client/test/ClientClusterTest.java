@@ -5,15 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.client.Appended;
 import io.sierra.client.SierraClient;
 import io.sierra.client.TypedEvents;
+import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.math.BigDecimal;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -83,6 +89,88 @@ class ClientClusterTest {
                 appendOneByOne(orders, version, version + 5); // retries may be reordered
                 cluster.start(1);
                 appendOneByOne(orders, version + 5, version + 50);
+            }
+        }
+    }
+
+    private static InetSocketAddress socketOf(RealCluster cluster, int node) {
+        return new InetSocketAddress(
+                InetAddress.getLoopbackAddress(),
+                Integer.parseInt(cluster.address(node).split(":", -1)[1]));
+    }
+
+    /** Appends to each stream, and reads the event back at once, with typed and raw calls. */
+    private static void appendAndRead(SierraClient client) {
+        TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
+        for (int i = 0; i < STREAMS; i++) {
+            String stream = "order-" + i;
+            Appended appended = orders.append(stream, ExpectedVersion.any(), PLACED);
+            assertThat(client.command("EGET", appended.ids().getFirst()).join())
+                    .isInstanceOf(RespValue.Dictionary.class);
+            assertThat(orders.read(stream).from(appended.lastVersion()).stream()).hasSize(1);
+        }
+    }
+
+    private static boolean hasServedAScan(RealCluster cluster, int node) {
+        try (RespClient operator = cluster.connect(node)) {
+            return operator.call("INFO", "commandstats").contains("cmdstat_escan");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /**
+     * As behind NAT, one advertised address is unreachable, and another leads to a wrong server.
+     */
+    @Test
+    void oneAddress_leadsToTheReachableNodes_andKeepsReadYourWrites() throws Exception {
+        try (RealCluster cluster = new RealCluster(directory, 4, NODES)) {
+            cluster.start(0);
+            try (FaultyProxy first = new FaultyProxy(socketOf(cluster, 0));
+                    FaultyProxy second = new FaultyProxy(socketOf(cluster, 0));
+                    FaultyProxy third = new FaultyProxy(socketOf(cluster, 0))) {
+                List<FaultyProxy> proxies = List.of(first, second, third);
+                cluster.advertised = node -> proxies.get(node - 1).address();
+                cluster.startAll();
+                int leader =
+                        Objects.requireNonNull(cluster.node(0).clusterStatus())
+                                .partitions()
+                                .stream()
+                                .filter(partition -> !partition.wanted().contains(0))
+                                .findFirst()
+                                .orElseThrow()
+                                .wanted()
+                                .getFirst();
+                int hidden = leader % NODES + 1;
+                FaultyProxy reachable = proxies.get(leader - 1);
+                FaultyProxy misleading = proxies.get(hidden % NODES);
+                reachable.redirect(socketOf(cluster, leader));
+                misleading.redirect(socketOf(cluster, hidden));
+                proxies.get(hidden - 1).isDown = true;
+                SierraClient.Builder builder =
+                        SierraClient.builder().timeout(Duration.ofMinutes(1));
+                try (SierraClient client =
+                        SierraClient.builder()
+                                .nodes(cluster.address(0))
+                                .withoutDiscovery()
+                                .connect()) {
+                    appendAndRead(client);
+                }
+                assertThat(reachable.connections).hasValue(0);
+
+                try (SierraClient client = builder.nodes(cluster.address(0)).connect()) {
+                    RealCluster.await(
+                            "a discovered node serves reads",
+                            () -> {
+                                appendAndRead(client);
+                                return hasServedAScan(cluster, leader)
+                                        && misleading.connections.get() > 0;
+                            });
+                    appendAndRead(client);
+                    cluster.stop(0);
+                    appendAndRead(client);
+                    assertThat(hasServedAScan(cluster, hidden)).isFalse();
+                }
             }
         }
     }

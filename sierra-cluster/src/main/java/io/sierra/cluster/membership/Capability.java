@@ -23,7 +23,9 @@ public enum Capability {
     @Internal
     GROUP_OPTIONS(Protocol.WITH_GROUP_OPTIONS, "the consumer group options of 0.5.0"),
     @Internal
-    FRACTIONS(Protocol.WITH_FRACTIONS, "EAPPEND FRACTION");
+    FRACTIONS(Protocol.WITH_FRACTIONS, "EAPPEND FRACTION"),
+    @Internal
+    BATCHED_SCANS(Protocol.WITH_BATCHED_SCANS, "batched reads for EFEED");
 
     private final int protocol;
     private final String title;

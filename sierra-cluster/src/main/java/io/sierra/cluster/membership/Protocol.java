@@ -88,6 +88,9 @@ public record Protocol(int newest, int oldest) {
     /** First version that tells a client's fraction of a millisecond from an assigned time. */
     static final int WITH_FRACTIONS = 8;
 
+    /** First version in which one read request can scan many partitions. */
+    static final int WITH_BATCHED_SCANS = 8;
+
     /** The range that this release supports. */
     public static final Protocol OWN = new Protocol(8, 1);
 

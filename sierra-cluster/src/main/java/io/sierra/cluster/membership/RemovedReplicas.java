@@ -3,9 +3,11 @@ package io.sierra.cluster.membership;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.sierra.cluster.membership.internal.ClusterStateFile;
+import io.sierra.cluster.partition.LogPoint;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -28,6 +30,7 @@ public final class RemovedReplicas {
     private final Map<Integer, Removal> removals = new ConcurrentHashMap<>();
     private Map<Integer, Removal> saved = Map.of();
     private boolean hasWarned;
+    private final Map<Integer, LogPoint> floors = new ConcurrentHashMap<>();
 
     /** A committed configuration that excludes this node, and the highest term known with it. */
     @JsonIgnoreProperties(ignoreUnknown = true)
@@ -38,7 +41,8 @@ public final class RemovedReplicas {
     @JsonIgnoreProperties(ignoreUnknown = true)
     private record Contents(
             @JsonProperty("cluster_id") @Nullable UUID clusterId,
-            @JsonProperty("partitions") @Nullable Map<Integer, Removal> partitions) {}
+            @JsonProperty("partitions") @Nullable Map<Integer, Removal> partitions,
+            @JsonProperty("floors") @Nullable Map<Integer, LogPoint> floors) {}
 
     /** Loads the removals, unless they date from a cluster that this node has left. */
     public void load(Device device, @Nullable UUID clusterId) throws IOException {
@@ -47,18 +51,28 @@ public final class RemovedReplicas {
             if (Objects.equals(clusterId, contents.clusterId) && contents.partitions != null) {
                 saved = contents.partitions;
                 removals.putAll(saved);
+                floors.putAll(Objects.requireNonNullElse(contents.floors, Map.of()));
             }
         }
     }
 
     /** Saves any changes. After a failure, such as a full disk, the next call tries again. */
     public void save(Device device, @Nullable UUID clusterId) {
-        if (removals.equals(saved)) {
-            return;
+        if (!removals.equals(saved)) {
+            var _ = save(device, clusterId, Map.of());
         }
+    }
+
+    /**
+     * Saves the removals and raises floors. Returns false, and changes nothing, after a failure.
+     */
+    public boolean save(Device device, @Nullable UUID clusterId, Map<Integer, LogPoint> raised) {
+        Map<Integer, LogPoint> all = new TreeMap<>(floors);
+        all.putAll(raised);
         try {
             Map<Integer, Removal> current = new TreeMap<>(removals);
-            ClusterStateFile.write(device, PATH, new Contents(clusterId, current));
+            ClusterStateFile.write(device, PATH, new Contents(clusterId, current, all));
+            floors.putAll(raised);
             saved = current;
             hasWarned = false;
         } catch (IOException e) {
@@ -67,6 +81,14 @@ public final class RemovedReplicas {
             }
             hasWarned = true;
         }
+        return !hasWarned;
+    }
+
+    /**
+     * Returns, by partition id, an upper bound for each log that may have been deleted (rule M7).
+     */
+    public Map<Integer, LogPoint> floors() {
+        return Collections.unmodifiableMap(floors);
     }
 
     public @Nullable Removal of(int partitionId) {

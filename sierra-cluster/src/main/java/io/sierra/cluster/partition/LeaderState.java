@@ -85,6 +85,11 @@ final class LeaderState implements ReplicaRole {
         /** Whether the member lost acknowledged entries, which ends its incarnation (rule A8). */
         boolean hasLostData;
 
+        /**
+         * Whether the member has rejected old entries, and gets single entries until it stores one.
+         */
+        boolean isProbing;
+
         /** Unacknowledged messages with entries, oldest first. */
         private final Deque<InFlightBatch> sent = new ArrayDeque<>();
 
@@ -160,7 +165,7 @@ final class LeaderState implements ReplicaRole {
         }
 
         boolean isWindowFull() {
-            return sentBytes >= windowBytes;
+            return sentBytes >= (isProbing ? 1 : windowBytes);
         }
 
         MemberProgress(Member member, long next, Message.Round echoed) {

@@ -30,8 +30,8 @@ final class LogCopyPermit {
             isHeld = isShort || (nowMillis >= nextAt && limits.tryBegin());
             changedAt = nowMillis;
         } else if (copiedEntries != copied) {
-            changedAt = nowMillis;
-        } else if (isCounted && nowMillis - changedAt > STALL_TIMEOUT_MILLIS) {
+            changedAt = limits.progressAt(nowMillis);
+        } else if (isCounted && nowMillis - limits.progressAt(changedAt) > STALL_TIMEOUT_MILLIS) {
             end();
             nextAt = nowMillis + STALL_TIMEOUT_MILLIS;
         }

@@ -9,6 +9,7 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -126,6 +127,9 @@ public final class PartitionReplica {
 
     /** Log index of a committed configuration that removed this replica; may be absent locally. */
     private long leftOutAt;
+
+    /** Stands in for a deleted log in elections, until the new log has reached it (rule M7). */
+    private LogPoint floor = LogPoint.START;
 
     /** The last heartbeat round that this replica acknowledged. */
     private Message.@Nullable Round lastAnswered;
@@ -383,6 +387,22 @@ public final class PartitionReplica {
         leftOutAt = Math.max(leftOutAt, configurationIndex);
     }
 
+    /** Sets an upper bound for the end of a log that this replica may have deleted (rule M7). */
+    @Internal
+    public void setFloor(LogPoint end) {
+        floor = end;
+    }
+
+    /** Returns the log end that a candidate needs in order to count this replica's vote. */
+    @Internal
+    public LogPoint electionEnd() {
+        return isBelowFloor() ? floor : log.end();
+    }
+
+    private boolean isBelowFloor() {
+        return log.end().compareTo(floor) < 0;
+    }
+
     /** Stops leading and campaigning while the node is fenced (rules F2, F3). */
     @Internal
     public void setFenced(long nowMillis, boolean fenced) {
@@ -517,6 +537,7 @@ public final class PartitionReplica {
                 || !mayHaveMajority(configuration)
                 || !configuration.voters().contains(self)
                 || log.configurationIndex() < leftOutAt
+                || isBelowFloor()
                 || !log.hasRoomToLead()) {
             boolean isVoter =
                     configuration.voters().contains(self) && log.configurationIndex() >= leftOutAt;
@@ -633,14 +654,14 @@ public final class PartitionReplica {
             return; // a rejection would end a candidacy that other voters may support
         }
         if (prepare.term() < promised) {
-            actions.send(from, new Message.Promise(prepare.term(), promised, log.end()));
+            actions.send(from, new Message.Promise(prepare.term(), promised, electionEnd()));
             return;
         }
         if (prepare.term() > promised) {
             follow(null, 2 * times.roundTrip());
             promise(prepare.term());
         }
-        Message answer = new Message.Promise(prepare.term(), promised, log.end());
+        Message answer = new Message.Promise(prepare.term(), promised, electionEnd());
         whenDurable(() -> actions.send(from, answer));
     }
 
@@ -706,7 +727,7 @@ public final class PartitionReplica {
 
     /** Sends entries to a candidate. The log cannot change while the promise holds (rule E7). */
     private void onFetch(Member from, Message.Fetch fetch) {
-        if (fetch.term() != promised || !(role instanceof ReplicaRole.Follower)) {
+        if (fetch.term() != promised || isBelowFloor() || !(role instanceof ReplicaRole.Follower)) {
             return;
         }
         if (!isReadableAfter(fetch.from())) {
@@ -1007,7 +1028,7 @@ public final class PartitionReplica {
     }
 
     private boolean isShort() {
-        return log.end().index() < NEARLY_COMPLETE;
+        return log.end().index() < NEARLY_COMPLETE && log.oldSegmentOf(1) < 0;
     }
 
     private static long copiedBy(List<Member> joining, LeaderState leading) {
@@ -1073,11 +1094,22 @@ public final class PartitionReplica {
 
     /** Returns true if the member can be sent entries now, and not only heartbeats. */
     private boolean mayTakeEntries(LeaderState.MemberProgress progress) {
-        return progress.next <= log.end().index()
+        return !awaitsOtherCopies(progress)
+                && progress.next <= log.end().index()
                 && !progress.isWindowFull()
                 && now >= progress.throttledUntil
                 && isHeard(progress)
                 && isReadableAfter(progress.next - 1);
+    }
+
+    /** Returns true if a joining member is ahead of the other log copies of its bucket (M4). */
+    private boolean awaitsOtherCopies(LeaderState.MemberProgress progress) {
+        boolean isAhead =
+                role instanceof LeaderState leading
+                        && isJoining(leading, progress.member)
+                        && copyLimits.mustWait(progress, log.oldSegmentOf(progress.next), now);
+        copiesAt = isAhead ? Math.min(copiesAt, now) : copiesAt;
+        return isAhead;
     }
 
     /** Returns true if the entries after {@code previous} can be read without a long search. */
@@ -1103,7 +1135,9 @@ public final class PartitionReplica {
 
     private void sendOnce(LeaderState leading, LeaderState.MemberProgress progress) {
         List<ReplicaLog.Entry> entries =
-                mayTakeEntries(progress) ? log.entriesFrom(progress.next) : List.of();
+                mayTakeEntries(progress)
+                        ? log.entriesFrom(progress.next, progress.isProbing)
+                        : List.of();
         // An APPEND after index 0 matches every log, and commits or acknowledges nothing (A10).
         long previous =
                 !entries.isEmpty() || log.isTermAtHand(progress.next - 1) ? progress.next - 1 : 0;
@@ -1160,6 +1194,7 @@ public final class PartitionReplica {
                     : "A5: a follower acknowledged past the end of the log";
             if (ack.match() > progress.match) {
                 progress.match = ack.match();
+                progress.isProbing &= progress.match < progress.rewindIndex;
                 progress.matchRound = leading.round.number();
             }
             progress.received(now - ack.round().sentAtMillis() < times.heartbeat() / 2);
@@ -1171,6 +1206,7 @@ public final class PartitionReplica {
                 progress.throttledUntil = now + times.heartbeat(); // its disk may be full
             }
             progress.rewindIndex = next;
+            progress.isProbing = log.oldSegmentOf(next) >= 0;
             progress.rewindTo(next);
             leading.beginRound(now);
             progress.rewindRound = leading.round.number();
@@ -1372,7 +1408,9 @@ public final class PartitionReplica {
         boolean isComplete = true;
         for (Member wanted : target) {
             if (!voters.contains(wanted)) {
-                if (isReady(leading, wanted, NEARLY_COMPLETE)) {
+                if (isReady(leading, wanted, NEARLY_COMPLETE)
+                        && log.oldSegmentOf(Objects.requireNonNull(leading.of(wanted)).match + 1)
+                                < 0) {
                     next.add(wanted);
                     return next; // add one member at a time
                 }

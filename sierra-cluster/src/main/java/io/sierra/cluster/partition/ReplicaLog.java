@@ -1,5 +1,6 @@
 package io.sierra.cluster.partition;
 
+import io.sierra.protocol.internal.Internal;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +64,12 @@ public interface ReplicaLog {
         return true;
     }
 
+    /** Returns the number of the segment with this entry, or -1 if the entry is recent. */
+    @Internal
+    default int oldSegmentOf(long index) {
+        return -1;
+    }
+
     /** Like {@link #isAtHand}, but for {@link #termAt}. */
     default boolean isTermAtHand(long index) {
         return true;
@@ -73,6 +80,12 @@ public interface ReplicaLog {
      * If the index lies inside a run, the first entry is the remainder of that run.
      */
     List<Entry> entriesFrom(long index);
+
+    /** Like {@link #entriesFrom(long)}; a probe reads only one entry from the disk. */
+    @Internal
+    default List<Entry> entriesFrom(long index, boolean isProbe) {
+        return entriesFrom(index);
+    }
 
     /**
      * Writes entries at this index, replacing the existing entry and all later entries (rule D4).

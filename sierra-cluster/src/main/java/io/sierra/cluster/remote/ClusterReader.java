@@ -23,11 +23,13 @@ import io.sierra.storage.read.ReadHint;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.read.internal.PartitionScan;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +46,7 @@ final class ClusterReader implements EventReader {
     private final Duration timeout;
     private final EventReader nearby;
     private final EventReader withoutRetries;
+    private final @Nullable PrefetchedScans prefetched;
 
     /** Creates a reader that waits up to {@code timeout} for other nodes. */
     ClusterReader(
@@ -59,20 +62,54 @@ final class ClusterReader implements EventReader {
         this.known = known;
         this.others = others;
         this.timeout = timeout;
-        this.nearby = new ClusterReader(this, /* others= */ null);
-        this.withoutRetries = new ClusterReader(this, others);
+        this.prefetched = null;
+        this.nearby = new ClusterReader(this, /* others= */ null, Duration.ZERO, null);
+        this.withoutRetries = new ClusterReader(this, others, Duration.ZERO, null);
     }
 
-    /** Creates a variant that does not retry; with null {@code others}, it reads only locally. */
-    private ClusterReader(ClusterReader parent, @Nullable RemoteReadClient others) {
+    /** Creates a variant; with null {@code others}, it reads only locally. */
+    private ClusterReader(
+            ClusterReader parent,
+            @Nullable RemoteReadClient others,
+            Duration timeout,
+            @Nullable PrefetchedScans prefetched) {
         this.partitioning = parent.partitioning;
         this.store = parent.store;
         this.storeFailures = parent.storeFailures;
         this.known = parent.known;
         this.others = others;
-        this.timeout = Duration.ZERO;
+        this.timeout = timeout;
+        this.prefetched = prefetched;
         this.nearby = others == null ? this : parent.nearby;
-        this.withoutRetries = this;
+        this.withoutRetries =
+                timeout.isZero()
+                        ? this
+                        : new ClusterReader(this, others, Duration.ZERO, prefetched);
+    }
+
+    @Override
+    public EventReader batching() {
+        return others == null
+                ? this
+                : new ClusterReader(this, others, timeout, new PrefetchedScans(others));
+    }
+
+    @Override
+    public void prefetch(Stream<PartitionScan> scans, long events) throws IOException {
+        if (prefetched != null) {
+            List<PartitionScan> all =
+                    scans.filter(scan -> scan.range().first() < scan.watermark()).toList();
+            prefetched.fetch(
+                    all.stream()
+                            .filter(scan -> !isLocal(scan.partitionId(), scan.watermark()))
+                            .toList(),
+                    (double) events / all.size());
+        }
+    }
+
+    @Override
+    public boolean isPrefetched(int partitionId, long sequence) {
+        return prefetched != null && prefetched.covers(partitionId, sequence);
     }
 
     private RemoteReadClient others() throws ElsewhereException {
@@ -236,7 +273,7 @@ final class ClusterReader implements EventReader {
         ScanRange wanted = range;
         long left = count;
         while (true) {
-            try (ReadResponse.Found answer = others().ask(rest.of(wanted, left), timeout)) {
+            try (ReadResponse.Found answer = pageOf(rest.of(wanted, left))) {
                 EventPage page = new EventPage(answer.events(), answer.reservation());
                 while (page.next()) {
                     left = visitor.onEvent(page) ? left - 1 : 0;
@@ -252,6 +289,14 @@ final class ClusterReader implements EventReader {
                 wanted = wanted.from(answer.value());
             }
         }
+    }
+
+    private ReadResponse.Found pageOf(ReadRequest request) throws IOException {
+        ReadResponse.Found page =
+                prefetched != null && request instanceof ReadRequest.PartitionEvents scan
+                        ? prefetched.answer(scan)
+                        : null;
+        return page != null ? page : others().ask(request, timeout);
     }
 
     // ---- Look-ups
@@ -330,7 +375,8 @@ final class ClusterReader implements EventReader {
     @Override
     public boolean get(EventId id, ReadHint hint, EventVisitor visitor) throws IOException {
         int named = partitioning.partitionNamedBy(id);
-        if (!isNear(named) && find(id, List.of(wholeOf(named)), visitor)) {
+        boolean isNamedNear = isNear(named);
+        if (!isNamedNear && find(id, List.of(wholeOf(named)), visitor)) {
             return true;
         }
         IOException notServed = null;
@@ -353,7 +399,7 @@ final class ClusterReader implements EventReader {
         }
         List<ReadRequest.PartitionBound> remoteParts = new ArrayList<>();
         for (int partitionId = 0; partitionId < partitioning.partitionCount(); partitionId++) {
-            if (partitionId != named && !isNear(partitionId)) {
+            if ((partitionId != named || isNamedNear) && !isNear(partitionId)) {
                 try {
                     remoteParts.add(wholeOf(partitionId));
                 } catch (PartitionUnreachableException e) {

@@ -4,6 +4,7 @@ import io.sierra.cluster.remote.LargeResponseBudget.Reservation;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StoredBytes;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -102,6 +103,15 @@ final class EventPage implements EventView {
         }
         end = payloadStart() + payloadLengthBytes();
         return true;
+    }
+
+    /** Consumes an ascending page, and returns the bytes of the events in a range of sequences. */
+    ByteBuffer within(ScanRange sequences) {
+        int from = 0;
+        while (next() && partitionSequence() <= sequences.last()) {
+            from = partitionSequence() < sequences.first() ? end : from;
+        }
+        return bytes.slice(from, start - from);
     }
 
     boolean hasMore() {

@@ -12,7 +12,8 @@ import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,18 +29,32 @@ public final class FormerReplicas {
     private final KnownPartitions known;
     private final EventReader reader;
 
-    /** By partition id: version of the first tombstone that this process has not yet applied. */
-    private final AtomicLongArray followed;
+    /** By bucket id. A reopened bucket has lost the tombstones that are not in its log. */
+    private final Map<Integer, Progress> progress = new ConcurrentHashMap<>();
 
-    /** By partition id: version of the next tombstone to fetch for a replica whose disk is full. */
-    private final AtomicLongArray appliedAhead;
+    /**
+     * By partition id: the version of the next tombstone to fetch for a former replica, and for a
+     * replica whose disk is full.
+     */
+    private record Progress(
+            BucketStore bucket, Map<Integer, Long> followed, Map<Integer, Long> appliedAhead) {}
 
     public FormerReplicas(EventStore store, RemotePartitions remote) {
         this.store = store;
         this.known = remote.known();
         this.reader = remote.reader().withoutRetries();
-        this.appliedAhead = new AtomicLongArray(store.partitioning().partitionCount());
-        this.followed = new AtomicLongArray(store.partitioning().partitionCount());
+    }
+
+    private Progress progressOf(BucketStore bucket) {
+        return progress.compute(
+                bucket.bucketId(),
+                (_, last) ->
+                        last != null && last.bucket.equals(bucket)
+                                ? last
+                                : new Progress(
+                                        bucket,
+                                        new ConcurrentHashMap<>(),
+                                        new ConcurrentHashMap<>()));
     }
 
     /** Returns true if the store has any events of a partition, committed or not. */
@@ -78,7 +93,7 @@ public final class FormerReplicas {
                                 .streamVersion(
                                         Erasure.STREAM, key, store.reader().watermark(partitionId))
                         + 1;
-        long first = Math.max(inLog, appliedAhead.get(partitionId));
+        long first = Math.max(inLog, progressOf(bucket).appliedAhead.getOrDefault(partitionId, 0L));
         var _ =
                 reader.scanStream(
                         Erasure.STREAM,
@@ -94,7 +109,9 @@ public final class FormerReplicas {
                                     tombstone.streamVersion(),
                                     tombstone.timestampNanos(),
                                     payload);
-                            appliedAhead.set(partitionId, tombstone.streamVersion() + 1);
+                            progressOf(bucket)
+                                    .appliedAhead
+                                    .put(partitionId, tombstone.streamVersion() + 1);
                             return !bucket.hasTooManyOrders();
                         });
     }
@@ -107,7 +124,10 @@ public final class FormerReplicas {
      */
     public void followErasures(int partitionId, long end) throws IOException {
         BucketStore bucket = bucketOf(partitionId).store();
-        long first = Math.max(followed.get(partitionId), bucket.nextErasure(partitionId));
+        long first =
+                Math.max(
+                        progressOf(bucket).followed.getOrDefault(partitionId, 0L),
+                        bucket.nextErasure(partitionId));
         // Files must not change until the store has adopted the feature from the other nodes.
         boolean mayFollow = Features.hasOrders(store.features());
         List<Long> skipped = new ArrayList<>();
@@ -143,6 +163,6 @@ public final class FormerReplicas {
                 tombstone.timestampNanos(),
                 payload,
                 known.commonEnd(partitionId, Long.MAX_VALUE));
-        followed.accumulateAndGet(partitionId, tombstone.streamVersion() + 1, Math::max);
+        progressOf(bucket).followed.merge(partitionId, tombstone.streamVersion() + 1, Math::max);
     }
 }

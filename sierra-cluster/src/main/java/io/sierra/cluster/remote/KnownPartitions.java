@@ -3,6 +3,7 @@ package io.sierra.cluster.remote;
 import io.sierra.cluster.ClusterStatus.Conflict;
 import io.sierra.cluster.membership.RemovedReplicas;
 import io.sierra.cluster.membership.RemovedReplicas.Removal;
+import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Terms;
 import io.sierra.cluster.replica.PartitionTable;
@@ -12,6 +13,7 @@ import io.sierra.storage.concurrent.Published;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -186,10 +188,33 @@ public final class KnownPartitions {
         }
     }
 
-    /** Returns true if this node has no replica, and no replica has reported the end recently. */
+    /**
+     * Returns true if this node has no replica, and its old copy is being deleted or no replica has
+     * reported the end recently.
+     */
     boolean isOutdated(int partitionId) {
         ReceivedMetadata last = received.get(partitionId);
-        return last != null && last.source == Source.EXPIRED && !isHere(partitionId);
+        return last != null
+                && (last.source == Source.EXPIRED || removed.floors().containsKey(partitionId))
+                && !isHere(partitionId);
+    }
+
+    /**
+     * Returns the leader's term and commit index if a partition has completely moved to the given
+     * other nodes, all of which are up; otherwise null.
+     */
+    @Nullable LogPoint movedTo(int partitionId, List<Integer> nodes) {
+        ReceivedMetadata last = received.get(partitionId);
+        boolean hasMoved =
+                last != null
+                        && hasLeader(last)
+                        && !mayBeHere(partitionId, table.viewOf(partitionId))
+                        && !isInConflict(partitionId)
+                        && Set.copyOf(last.metadata.voters()).equals(Set.copyOf(nodes))
+                        && nodes.stream().noneMatch(this::isGone);
+        return last != null && hasMoved
+                ? new LogPoint(last.metadata.term(), last.metadata.confirmedIndex())
+                : null;
     }
 
     /**

@@ -10,6 +10,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.read.internal.PartitionScan;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,7 @@ sealed interface ReadRequest {
     int AGED_END = 20;
     int TRIM_HISTORY = 26;
     int CLOCK_JUMP = 27;
+    int SCAN_BATCH = 30;
 
     /**
      * Codes of {@link StreamEvents} and {@link PartitionEvents} with a text filter. They need their
@@ -115,6 +117,25 @@ sealed interface ReadRequest {
             return List.of(part);
         }
     }
+
+    /**
+     * Requests the first event of each scan, and then about {@code events} more in time order.
+     * {@link ScanBatchReader} describes the response.
+     */
+    record ScanBatch(List<TimedScan> scans, long events, int maxBytes) implements ReadRequest {
+        @Override
+        public List<PartitionBound> parts() {
+            return List.of(); // each scan succeeds or fails on its own
+        }
+
+        @Override
+        public Capability needs() {
+            return Capability.BATCHED_SCANS;
+        }
+    }
+
+    /** A scan, and the time of the event before it; 0 if the first event is needed in any case. */
+    record TimedScan(PartitionScan scan, long nanos) {}
 
     /** Requests the version of a stream's last event. */
     record LastVersion(PartitionBound part, StreamId streamId, PartitionKey key)
@@ -232,6 +253,14 @@ sealed interface ReadRequest {
     default void write(MessageWriter out) {
         switch (this) {
             case ClockJump _ -> out.code(CLOCK_JUMP);
+            case ScanBatch batch -> {
+                out.code(SCAN_BATCH).number(batch.scans.size());
+                for (TimedScan next : batch.scans) {
+                    write(out.number(next.scan.partitionId()), next.scan.range());
+                    out.number(next.scan.watermark()).number(next.nanos);
+                }
+                out.number(batch.events).number(batch.maxBytes);
+            }
             case AgedEnd(int partitionId, long ageMillis) ->
                     out.code(AGED_END).number(partitionId).number(ageMillis);
             case MakeVisible(PartitionBound part) -> write(out.code(SHOW), part);
@@ -376,6 +405,17 @@ sealed interface ReadRequest {
             }
             case SHOW -> new MakeVisible(part(in));
             case CLOCK_JUMP -> new ClockJump();
+            case SCAN_BATCH -> {
+                List<TimedScan> scans = new ArrayList<>();
+                for (int left = in.count(); left > 0; left--) {
+                    scans.add(
+                            new TimedScan(
+                                    new PartitionScan(
+                                            in.smallNumber(), range(in, code), in.number()),
+                                    in.number()));
+                }
+                yield new ScanBatch(scans, in.number(), in.smallNumber());
+            }
             case AGED_END -> new AgedEnd(in.smallNumber(), in.number());
             default -> throw MessageReader.unknown("question", code);
         };

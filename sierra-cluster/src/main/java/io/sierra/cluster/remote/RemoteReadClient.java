@@ -13,9 +13,12 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -26,15 +29,12 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sends read requests to remote replicas, trying each until one responds. Blocking and thread-safe.
  * All replicas give the same result, because a request names the end up to which to read.
  */
 final class RemoteReadClient implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(RemoteReadClient.class);
 
     /** Time without a response after which the next replica is tried. */
     private static final long RESPONSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -67,7 +67,13 @@ final class RemoteReadClient implements AutoCloseable {
     @Published private volatile boolean closed;
 
     private record InFlightRequest(
-            int node, int allowedBytes, CompletableFuture<ReadResponse> answer) {}
+            int node, int allowedBytes, CompletableFuture<ReadResponse> answer) {
+        void refuse(String problem) {
+            if (!answer.isDone()) {
+                answer.complete(new ReadResponse.Unavailable("node " + node + " " + problem));
+            }
+        }
+    }
 
     RemoteReadClient(
             KnownPartitions known, Releases releases, Sender sender, LargeResponseBudget budget) {
@@ -119,10 +125,12 @@ final class RemoteReadClient implements AutoCloseable {
         for (int attempt = 0; !left.isEmpty(); attempt++) {
             List<ReadRequest.PartitionBound> unanswered = new ArrayList<>();
             Capability needed = search.about(left).needs();
-            for (Map.Entry<Integer, List<ReadRequest.PartitionBound>> asked :
-                    byNode(left, needed, attempt).entrySet()) {
-                ReadRequest request = search.about(asked.getValue());
-                switch (askWithinBudget(asked.getKey(), request, timeout)) {
+            Map<Integer, ReadRequest> requests = new HashMap<>();
+            byNode(left, needed, attempt)
+                    .forEach((node, held) -> requests.put(node, search.about(held)));
+            for (Map.Entry<Integer, ReadResponse> asked : askConcurrently(requests).entrySet()) {
+                ReadRequest request = Objects.requireNonNull(requests.get(asked.getKey()));
+                switch (repeatIfLarge(asked.getKey(), request, asked.getValue(), timeout)) {
                     case ReadResponse.Found found -> {
                         answers.add(found);
                         if (isEnough.test(found)) {
@@ -131,11 +139,11 @@ final class RemoteReadClient implements AutoCloseable {
                     }
                     case ReadResponse.Unavailable(String why) -> {
                         reason = why;
-                        unanswered.addAll(asked.getValue());
+                        unanswered.addAll(request.parts());
                     }
                     case ReadResponse.TooLarge _ -> {
                         reason = "the response has grown since its memory was reserved";
-                        unanswered.addAll(asked.getValue());
+                        unanswered.addAll(request.parts());
                     }
                 }
             }
@@ -186,6 +194,16 @@ final class RemoteReadClient implements AutoCloseable {
         return byNode;
     }
 
+    /** Returns the preferred replica that is up and has a capability, if there is one. */
+    OptionalInt holderWith(Capability needed, int partitionId) {
+        long now = System.nanoTime();
+        return known.holdersOf(partitionId).stream()
+                .filter(node -> !known.isGone(node) && refusalOf(needed, node) == null)
+                .sorted(Comparator.comparing(node -> isPenalized(node, now)))
+                .mapToInt(Integer::intValue)
+                .findFirst();
+    }
+
     private int holderOf(int partitionId, @Nullable Capability needed, int attempt)
             throws OlderReleaseException {
         List<Integer> all = known.holdersOf(partitionId);
@@ -223,16 +241,19 @@ final class RemoteReadClient implements AutoCloseable {
         return until != null && until - nowNanos > 0;
     }
 
-    /** Sends one request, and repeats it with reserved memory if it returns a large event. */
-    private ReadResponse askWithinBudget(int node, ReadRequest request, Duration timeout)
+    /** Repeats a request with reserved memory if its response would contain a large event. */
+    private ReadResponse repeatIfLarge(
+            int node, ReadRequest request, ReadResponse first, Duration timeout)
             throws IOException {
-        ReadResponse response = ask(node, request);
+        ReadResponse response = first;
         if (!(response instanceof ReadResponse.TooLarge(int lengthBytes))) {
             return response;
         }
         Reservation reservation = reserve(request, lengthBytes, timeout);
         try {
-            response = ask(node, request, lengthBytes);
+            response =
+                    Objects.requireNonNull(
+                            askConcurrently(Map.of(node, request), lengthBytes).get(node));
             if (response instanceof ReadResponse.Found found) {
                 reservation.retain();
                 return new ReadResponse.Found(found.value(), found.events(), reservation);
@@ -267,54 +288,79 @@ final class RemoteReadClient implements AutoCloseable {
 
     /** Sends one request to one node; throws {@link OlderReleaseException} if it is unsupported. */
     ReadResponse ask(int node, ReadRequest request) throws IOException {
-        return ask(
-                node,
-                request,
-                request.returnsEvents() ? ReadResponse.SMALL_BYTES : Integer.MAX_VALUE);
+        return Objects.requireNonNull(askConcurrently(Map.of(node, request)).get(node));
     }
 
-    private ReadResponse ask(int node, ReadRequest request, int allowedBytes) throws IOException {
-        if (node == NO_NODE) {
-            return new ReadResponse.Unavailable("no node is known to have a replica");
-        }
-        require(request.needs(), node);
-        Semaphore permits = permitsByNode.computeIfAbsent(node, _ -> new Semaphore(MAX_IN_FLIGHT));
+    /** Sends one request to each node, and then waits for all responses. */
+    Map<Integer, ReadResponse> askConcurrently(Map<Integer, ReadRequest> requests)
+            throws IOException {
+        return askConcurrently(requests, ReadResponse.SMALL_BYTES);
+    }
+
+    private Map<Integer, ReadResponse> askConcurrently(
+            Map<Integer, ReadRequest> requests, int eventBytes) throws IOException {
+        List<InFlightRequest> sent = new ArrayList<>();
         try {
-            if (!permits.tryAcquire(RESPONSE_TIMEOUT_NANOS, TimeUnit.NANOSECONDS)) {
-                return new ReadResponse.Unavailable("node " + node + " has too many pending reads");
+            for (Map.Entry<Integer, ReadRequest> request : requests.entrySet()) {
+                require(request.getValue().needs(), request.getKey());
+                sent.add(
+                        new InFlightRequest(
+                                request.getKey(),
+                                request.getValue().returnsEvents() ? eventBytes : Integer.MAX_VALUE,
+                                new CompletableFuture<>()));
+                send(sent.getLast(), request.getValue());
             }
-            try {
-                return sendAndWait(node, request, allowedBytes);
-            } finally {
-                permits.release();
+            long deadline = System.nanoTime() + RESPONSE_TIMEOUT_NANOS;
+            Map<Integer, ReadResponse> responses = new HashMap<>();
+            for (InFlightRequest asked : sent) {
+                responses.put(asked.node, await(asked, deadline));
             }
+            return responses;
         } catch (InterruptedException _) {
             throw interrupted();
+        } finally {
+            sent.forEach(asked -> asked.refuse("is not responding")); // releases the permits
         }
     }
 
-    private ReadResponse sendAndWait(int node, ReadRequest request, int allowedBytes)
-            throws InterruptedException {
+    private void send(InFlightRequest asked, ReadRequest request) throws InterruptedException {
+        if (asked.node == NO_NODE) {
+            asked.answer.complete(
+                    new ReadResponse.Unavailable("no node is known to have a replica"));
+            return;
+        }
+        Semaphore permits =
+                permitsByNode.computeIfAbsent(asked.node, _ -> new Semaphore(MAX_IN_FLIGHT));
+        if (!permits.tryAcquire(RESPONSE_TIMEOUT_NANOS, TimeUnit.NANOSECONDS)) {
+            asked.refuse("has too many pending reads");
+            return;
+        }
         long number = lastNumber.incrementAndGet();
-        InFlightRequest asked = new InFlightRequest(node, allowedBytes, new CompletableFuture<>());
         inFlight.put(number, asked);
+        var _ =
+                asked.answer.thenRun(() -> {
+                    inFlight.remove(number);
+                    permits.release();
+                });
+        MessageWriter out = new MessageWriter(EXPECTED_BYTES);
+        request.write(out.code(MessageKinds.READ).int64(number));
+        if (request.returnsEvents()) {
+            out.number(asked.allowedBytes);
+        }
+        if (closed || !sender.send(asked.node, out.toBytes())) {
+            asked.refuse("is unavailable");
+        }
+    }
+
+    private ReadResponse await(InFlightRequest asked, long deadlineNanos)
+            throws InterruptedException {
         try {
-            MessageWriter out = new MessageWriter(EXPECTED_BYTES);
-            request.write(out.code(MessageKinds.READ).int64(number));
-            if (request.returnsEvents()) {
-                out.number(allowedBytes);
-            }
-            if (closed || !sender.send(node, out.toBytes())) {
-                return new ReadResponse.Unavailable("node " + node + " is unavailable");
-            }
-            return asked.answer.get(RESPONSE_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
+            return asked.answer.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException _) {
-            penalizedUntil.put(node, System.nanoTime() + PENALTY_NANOS);
-            return new ReadResponse.Unavailable("node " + node + " is not responding");
+            penalizedUntil.put(asked.node, System.nanoTime() + PENALTY_NANOS);
+            return new ReadResponse.Unavailable("node " + asked.node + " is not responding");
         } catch (ExecutionException e) {
             throw new IllegalStateException(e); // never completed exceptionally
-        } finally {
-            inFlight.remove(number);
         }
     }
 
@@ -338,10 +384,7 @@ final class RemoteReadClient implements AutoCloseable {
     }
 
     private static void fail(InFlightRequest asked) {
-        if (asked.answer.complete(
-                new ReadResponse.Unavailable("node " + asked.node + " has disconnected"))) {
-            LOG.debug("node {} disconnected with a read request in flight", asked.node);
-        }
+        asked.refuse("has disconnected");
     }
 
     /** Fails all requests in flight. */

@@ -221,7 +221,7 @@ final class RemoteReadService implements AutoCloseable {
     private MessageWriter buildResponse(
             ReadRequest request, long number, MessageWriter out, EventPageWriter page)
             throws IOException {
-        String reason = unavailableReason(request);
+        String reason = unavailableReason(request.parts());
         if (reason != null) {
             return unavailable(number, reason);
         }
@@ -230,13 +230,13 @@ final class RemoteReadService implements AutoCloseable {
             return begin(number).code(ReadResponse.TOO_LARGE).number(page.refusedBytes());
         }
         // Check again: this read may have discovered corruption, and so be incomplete.
-        reason = unavailableReason(request);
+        reason = unavailableReason(request.parts());
         return reason == null ? out : unavailable(number, reason);
     }
 
     /** Returns why this node cannot serve the request, or null if it can. */
-    private @Nullable String unavailableReason(ReadRequest request) {
-        for (ReadRequest.PartitionBound part : request.parts()) {
+    private @Nullable String unavailableReason(List<ReadRequest.PartitionBound> parts) {
+        for (ReadRequest.PartitionBound part : parts) {
             int id = part.partitionId();
             if (failures.apply(id) != null) {
                 return "partition " + id + " is offline or still loading on that node";
@@ -285,6 +285,20 @@ final class RemoteReadService implements AutoCloseable {
                             asked.count(),
                             asked.part().end(),
                             page);
+            case ReadRequest.ScanBatch batch -> {
+                new ScanBatchReader(
+                                store,
+                                batch,
+                                scan ->
+                                        unavailableReason(
+                                                        List.of(
+                                                                new ReadRequest.PartitionBound(
+                                                                        scan.partitionId(),
+                                                                        scan.watermark())))
+                                                == null)
+                        .writeTo(out);
+                yield 0;
+            }
             case ReadRequest.LastVersion asked ->
                     store.streamVersion(asked.streamId(), asked.key(), asked.part().end());
             case ReadRequest.GenerationStart asked ->

@@ -2,6 +2,7 @@ package io.sierra.cluster.replica;
 
 import io.sierra.cluster.ClusterStatus.Conflict;
 import io.sierra.cluster.partition.Configuration;
+import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Message;
 import io.sierra.cluster.partition.PartitionReplica;
@@ -35,7 +36,7 @@ final class LocalReplica implements ReplicaActions {
 
     private final int partitionId;
     private final Member self;
-    private final BucketStore store;
+    private BucketStore store;
     private final StoreBackedLog log;
     private final MessageBatcher messages;
     private final AppendResultHandler answers;
@@ -66,6 +67,12 @@ final class LocalReplica implements ReplicaActions {
 
     /** Whether the last attempt to write {@link #unwrittenPromise} found the disk full. */
     private boolean lacksRoom;
+
+    /** A reopened store can validate appends only once this index is committed. */
+    private long reopenedAt;
+
+    /** Whether the log may be deleted: no leader has contacted this replica since that decision. */
+    private boolean isDisposable;
 
     private long submittedWrite;
 
@@ -132,7 +139,7 @@ final class LocalReplica implements ReplicaActions {
                         this,
                         context.times(),
                         context.random(),
-                        context.copyLimits(),
+                        context.copyLimits().ofBucket(store.bucketId()),
                         store.replicatedLogs().promised(partitionId),
                         store.confirmedLogIndex(partitionId),
                         time);
@@ -182,7 +189,8 @@ final class LocalReplica implements ReplicaActions {
 
     /** Bootstraps the partition with this node as its only voter, unless it is a voter already. */
     void bootstrap(int serveFrom) {
-        if (!log.configuration().voters().contains(self)) {
+        if (!log.configuration().voters().contains(self)
+                && log.end().equals(protocol.electionEnd())) {
             var _ =
                     log.writeConfiguration(
                             log.end().term(), new Configuration(List.of(self), serveFrom));
@@ -199,12 +207,13 @@ final class LocalReplica implements ReplicaActions {
                 new LogReport(
                         self,
                         log.end(),
-                        protocol.term(),
+                        Math.max(protocol.term(), protocol.electionEnd().term()),
                         protocol.watermark(),
                         uncommitted.isEmpty()
                                 ? confirmedEnd()
                                 : uncommitted.getLast().endSequence(),
-                        log.configuration().voters()));
+                        log.configuration().voters(),
+                        protocol.electionEnd()));
     }
 
     // ---- Inputs
@@ -218,7 +227,38 @@ final class LocalReplica implements ReplicaActions {
     }
 
     void onMessage(long time, Member from, Message message) {
+        isDisposable &= !(message instanceof Message.Append);
         protocol.onMessage(time, from, message);
+    }
+
+    void setFloor(LogPoint floor) {
+        protocol.setFloor(floor);
+    }
+
+    /** Marks the log for deletion, unless it goes beyond the floor (rule M7). */
+    boolean dispose(LogPoint floor) {
+        isDisposable = !protocol.isLeading() && log.end().compareTo(floor) <= 0;
+        return isDisposable;
+    }
+
+    /**
+     * Returns true if the log is still as it was at {@link #dispose}, which had the given floor.
+     */
+    boolean isDisposable(LogPoint floor) {
+        return isDisposable && dispose(floor);
+    }
+
+    /** Continues on the bucket's new store, which has the same log. */
+    void onReopened(BucketStore reopened) {
+        store = reopened;
+        log.onReopened(reopened);
+        reopenedAt = protocol.isLeading() ? log.end().index() : 0;
+        cachedTerm = 0;
+    }
+
+    /** Returns true if this replica leads, and its store can validate appends. */
+    boolean mayStage() {
+        return protocol.isServing() && protocol.watermark() >= reopenedAt;
     }
 
     /** Returns true if nothing is pending but timers, as is usual for an idle partition. */
@@ -321,7 +361,7 @@ final class LocalReplica implements ReplicaActions {
         boolean isServing = protocol.isServing();
         if (!isServing && !protocol.isChangingHands()) {
             answers.complete(request, noLeaderResult());
-        } else if (!isServing || pendingBytes >= maxPendingBytes || !held.isEmpty()) {
+        } else if (!mayStage() || pendingBytes >= maxPendingBytes || !held.isEmpty()) {
             held.addLast(request);
             if (waitsForArchive && isServing) {
                 store.readAheadFor(request, nowMillis);
@@ -437,7 +477,7 @@ final class LocalReplica implements ReplicaActions {
             ReadIndexRequest first = readIndexRequests.removeFirst();
             first.receiver.accept(first.end);
         }
-        while (!held.isEmpty() && pendingBytes < maxPendingBytes && protocol.isServing()) {
+        while (!held.isEmpty() && pendingBytes < maxPendingBytes && mayStage()) {
             validateAndStage(held.removeFirst(), nowMillis);
             if (waitsForArchive) {
                 break; // retried at the next tick
@@ -528,6 +568,7 @@ final class LocalReplica implements ReplicaActions {
         waitsForArchive = false;
         readIndexRequests.forEach(request -> request.receiver.accept(Replicas.NO_END));
         readIndexRequests.clear();
+        reopenedAt = 0;
         cachedTerm = 0;
     }
 }

@@ -1,6 +1,7 @@
 package io.sierra.cluster.replica;
 
 import io.sierra.cluster.internal.LegacyAppendAdapter;
+import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.internal.ForcedVoters;
 import io.sierra.cluster.partition.internal.LogReport;
@@ -13,9 +14,11 @@ import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.Mailbox;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.PartitionRemoval;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.internal.BackPressureCounts.Cause;
+import io.sierra.storage.segment.EncodedEntry;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -78,6 +81,7 @@ public final class ReplicaAgent implements Runnable {
     private final CountDownLatch handedOver = new CountDownLatch(1);
 
     private final Map<Integer, List<Member>> targets = new HashMap<>();
+    private final Map<Integer, LogPoint> floors = new HashMap<>();
     private final AnsweredSinks sinks = new AnsweredSinks();
     private final List<AppendRequest> group = new ArrayList<>();
     private final MessageBatcher outgoing;
@@ -131,6 +135,9 @@ public final class ReplicaAgent implements Runnable {
 
         /** When the durable end was last recorded. */
         long notedAt;
+
+        /** The partitions of the bucket's last removal, with their floors. */
+        Map<Integer, LogPoint> removing = Map.of();
 
         OwnedBucket(Bucket bucket) {
             this.bucket = bucket;
@@ -259,6 +266,10 @@ public final class ReplicaAgent implements Runnable {
             replica.isActive = true;
             if (!replica.isQuiet()) {
                 markDirty(replica);
+                OwnedBucket owned = bucketOf(envelope.partitionId());
+                if (owned.bucket.store().replicatedLogs().isBatchLarge()) {
+                    var _ = processBatch(owned);
+                }
             }
         }
     }
@@ -319,6 +330,38 @@ public final class ReplicaAgent implements Runnable {
             }
         });
         return isDurable;
+    }
+
+    void setFloors(Map<Integer, LogPoint> changed) {
+        mailbox.execute(() -> {
+            floors.putAll(changed);
+            forEachReplica(this::applyFloor);
+        });
+    }
+
+    private void applyFloor(LocalReplica replica) {
+        LogPoint floor = floors.get(replica.partitionId());
+        if (floor != null) {
+            replica.setFloor(floor);
+        }
+    }
+
+    void removeLogs(int bucketId, Map<Integer, LogPoint> wanted) {
+        mailbox.execute(() -> {
+            OwnedBucket owned = bucketOf(bucketId); // partition n is in bucket n
+            if (!owned.replicas.isEmpty() && owned.bucket.removal() == null) {
+                owned.removing = new HashMap<>(wanted);
+                owned.removing
+                        .entrySet()
+                        .removeIf(log ->
+                                !owned.replicas
+                                        .get(positionOf(log.getKey()))
+                                        .dispose(log.getValue()));
+                if (!owned.removing.isEmpty()) {
+                    owned.bucket.startRemoval(owned.removing.keySet());
+                }
+            }
+        });
     }
 
     void setFenced(boolean fenced) {
@@ -533,7 +576,7 @@ public final class ReplicaAgent implements Runnable {
                         nowNanos,
                         id -> {
                             LocalReplica replica = owned.replicas.get(positionOf(id));
-                            return replica.isServing() ? replica.asLeader(nowMillis) : null;
+                            return replica.mayStage() ? replica.asLeader(nowMillis) : null;
                         });
         for (int i = 0; mayHaveFired && i < before.length; i++) {
             LocalReplica replica = owned.replicas.get(i);
@@ -574,8 +617,32 @@ public final class ReplicaAgent implements Runnable {
             }
             if (isCheckDue) {
                 checkFiles(owned);
+                advanceRemoval(owned);
             }
             tick(owned, isCheckDue || owned.hasFailed());
+        }
+    }
+
+    private void advanceRemoval(OwnedBucket owned) {
+        PartitionRemoval removal = owned.bucket.removal();
+        if (removal == null) {
+            return;
+        }
+        owned.removing.forEach((id, floor) -> {
+            if (!owned.replicas.get(positionOf(id)).isDisposable(floor)) {
+                removal.abort("partition " + id + " is moving back");
+            }
+        });
+        if (!removal.advance()) {
+            return;
+        }
+        BucketStore store = owned.bucket.store();
+        store.onAppended(this::onAppended);
+        owned.replicas.forEach(replica -> replica.onReopened(store));
+        for (int id : owned.removing.keySet()) {
+            owned.dirty.remove(owned.replicas.set(positionOf(id), newReplica(id, store)));
+            context.table().setLeader(id, null);
+            context.table().setView(id, owned.replicas.get(positionOf(id)).view());
         }
     }
 
@@ -629,18 +696,7 @@ public final class ReplicaAgent implements Runnable {
         for (int id = owned.bucket.bucketId();
                 id < partitioning.partitionCount();
                 id += partitioning.bucketCount()) {
-            LocalReplica replica = context.open(id, store, outgoing, sinks::answer, timeouts, time);
-            replica.setTarget(targets.getOrDefault(id, List.of()));
-            replica.setResting(isQuiescent);
-            if (!timeouts.times().equals(context.times())) {
-                replica.onTimeoutsChanged(time);
-            }
-
-            if (mayBeDormant) {
-                replica.allowDormancy(time, /* allowed= */ true);
-            }
-            replica.setFenced(time, isFenced);
-            replica.setFullNodes(time, fullNodes);
+            LocalReplica replica = newReplica(id, store);
             if (serveFrom >= 0) {
                 replica.bootstrap(serveFrom);
             }
@@ -649,12 +705,30 @@ public final class ReplicaAgent implements Runnable {
         }
         owned.dueAt = new long[owned.replicas.size()];
         Arrays.fill(owned.dueAt, time);
-        store.onAppended(entry -> {
-            LocalReplica replica = replicaOf(entry.partitionId());
-            if (replica != null) {
-                replica.log().noteAdded(entry);
-            }
-        });
+        store.onAppended(this::onAppended);
+    }
+
+    private LocalReplica newReplica(int id, BucketStore store) {
+        LocalReplica replica = context.open(id, store, outgoing, sinks::answer, timeouts, time);
+        replica.setTarget(targets.getOrDefault(id, List.of()));
+        replica.setResting(isQuiescent);
+        if (!timeouts.times().equals(context.times())) {
+            replica.onTimeoutsChanged(time);
+        }
+        if (mayBeDormant) {
+            replica.allowDormancy(time, /* allowed= */ true);
+        }
+        replica.setFenced(time, isFenced);
+        replica.setFullNodes(time, fullNodes);
+        applyFloor(replica);
+        return replica;
+    }
+
+    private void onAppended(EncodedEntry entry) {
+        LocalReplica replica = replicaOf(entry.partitionId());
+        if (replica != null) {
+            replica.log().noteAdded(entry);
+        }
     }
 
     /** Stages appends in groups, whose index lookups wait for the disk concurrently. */

@@ -2,6 +2,7 @@ package io.sierra.cluster.replica;
 
 import io.sierra.cluster.MessageKinds;
 import io.sierra.cluster.internal.LegacyAppendAdapter;
+import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.PartitionReplica;
 import io.sierra.cluster.partition.internal.ForcedVoters;
@@ -130,6 +131,19 @@ public final class Replicas {
     /** Records that a committed CONFIG entry, absent from the local log, removed this node. */
     public void onLeftOut(int partitionId, long configurationIndex) {
         agentOf(partitionId).onLeftOut(partitionId, configurationIndex);
+    }
+
+    /** See {@link PartitionReplica#setFloor}. Call with the stored floors before the agents run. */
+    @Internal
+    public void setFloors(Map<Integer, LogPoint> floors) {
+        agents.forEach(agent -> agent.setFloors(floors));
+    }
+
+    /** Starts to delete logs of one bucket. Their floors, by partition id, must be durable. */
+    @Internal
+    public void removeLogs(int bucketId, Map<Integer, LogPoint> floors) {
+        setFloors(floors);
+        agentsByBucket.get(bucketId).removeLogs(bucketId, floors);
     }
 
     /** Describes a partition's log for a recovery; empty if the log is loading or unusable. */

@@ -35,8 +35,8 @@ final class StoreBackedLog implements ReplicaLog {
     private static final Logger LOG = LoggerFactory.getLogger(StoreBackedLog.class);
 
     private final int partitionId;
-    private final BucketStore store;
-    private final ReplicatedLogs logs;
+    private BucketStore store;
+    private ReplicatedLogs logs;
     private final LogTailCache recent;
     private final LogTermCache terms = new LogTermCache();
 
@@ -87,6 +87,12 @@ final class StoreBackedLog implements ReplicaLog {
         terms.note(end.index(), end.term());
     }
 
+    void onReopened(BucketStore reopened) {
+        store = reopened;
+        logs = reopened.replicatedLogs();
+        erasuresAdded = -1;
+    }
+
     private Configuration decodeConfiguration() {
         return ConfigurationCodec.decode(ByteBuffer.wrap(logs.configuration(partitionId)));
     }
@@ -128,6 +134,13 @@ final class StoreBackedLog implements ReplicaLog {
     }
 
     @Override
+    public int oldSegmentOf(long index) {
+        return recent.has(index) || index > end.index()
+                ? -1
+                : logs.oldSegmentOf(partitionId, index);
+    }
+
+    @Override
     public boolean isTermAtHand(long index) {
         if (knownTermAt(index) >= 0) {
             return true;
@@ -143,10 +156,15 @@ final class StoreBackedLog implements ReplicaLog {
 
     @Override
     public List<Entry> entriesFrom(long index) {
+        return entriesFrom(index, /* isProbe= */ false);
+    }
+
+    @Override
+    public List<Entry> entriesFrom(long index, boolean isProbe) {
         List<Entry> entries =
                 recent.has(index)
                         ? recent.from(index, MESSAGE_BYTES)
-                        : readToSend(index, MESSAGE_BYTES).stream()
+                        : readToSend(index, isProbe ? 0 : MESSAGE_BYTES).stream()
                                 .map(entry -> entry.logIndex() < index ? entry.from(index) : entry)
                                 .<Entry>map(ReplicatedEntry::new)
                                 .toList();

@@ -22,6 +22,7 @@ import io.sierra.cluster.partition.Terms;
 import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.cluster.remote.KnownPartitions;
 import io.sierra.cluster.remote.RemotePartitions;
+import io.sierra.cluster.remote.ReplicaCleaner;
 import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.replica.PartitionView;
 import io.sierra.cluster.replica.Replicas;
@@ -36,6 +37,7 @@ import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -75,6 +77,11 @@ final class ClusterManager implements TopologyAdmin {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterManager.class);
 
     private static final long REMOVAL_TIMEOUT_SECONDS = 30;
+
+    /** How long a moved partition is kept. Tests of former replicas set the property. */
+    private final Duration cleanupDelay =
+            Duration.ofMillis(Long.getLong("sierra.cleanupDelayMillis", 10_000));
+
     private static final long TICK_MILLIS = 50;
     private static final int TICKS_PER_RECONCILE = 4;
 
@@ -119,6 +126,7 @@ final class ClusterManager implements TopologyAdmin {
     private final Membership membership;
     private final FeatureAgreement features;
     private final ProtocolAgreement protocols;
+    private final ReplicaCleaner cleaner;
     private final long startedAtNanos = System.nanoTime();
     private final long startedAtMillis = System.currentTimeMillis();
     private final ScheduledExecutorService thread =
@@ -243,6 +251,7 @@ final class ClusterManager implements TopologyAdmin {
         this.nodes = snapshotNodes();
         known.removed().load(device, identity.clusterId());
         known.assignBy(this::isAssigned);
+        this.cleaner = new ReplicaCleaner(store, device, known, replicas, cleanupDelay);
     }
 
     private boolean isAssigned(int partitionId) {
@@ -507,6 +516,9 @@ final class ClusterManager implements TopologyAdmin {
             if (ticks % TICKS_PER_REVIEW == 0) {
                 known.review(now);
                 known.removed().save(device, nodes.clusterId());
+                if (fence == null && nodes.protocol() >= ReplicaCleaner.FIRST_PROTOCOL) {
+                    cleaner.review(now, membership.identity(), nodes.placement());
+                }
             }
             if (ticks % TICKS_PER_RECONCILE == 0) {
                 checkCluster(now);

@@ -70,8 +70,8 @@ import org.jspecify.annotations.Nullable;
  * messages from other nodes to them. Thread-safe; {@link ClusterManager} owns the mutable state.
  */
 final class ClusterWritePath implements Writers, PeerTransport.Listener {
-    /** Maximum number of large partitions that this node copies to new replicas concurrently. */
-    private static final int PARTITIONS_MOVED_AT_ONCE = 2;
+    /** Maximum number of buckets whose partitions this node copies to new replicas concurrently. */
+    private static final int BUCKETS_MOVED_AT_ONCE = 2;
 
     /** Leaders of this version take every event of a {@code $deadline-} stream for a record. */
     private static final int PROTOCOL_WITH_RESERVED_PREFIX = 7;
@@ -255,7 +255,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                 clock,
                 () -> ThreadLocalRandom.current().nextLong(),
                 ReplicaLimits.of(partitioning.partitionCount(), writerThreads, segmentSizeBytes),
-                new CopyLimits(PARTITIONS_MOVED_AT_ONCE, options.moveBytesPerSecond()),
+                new CopyLimits(BUCKETS_MOVED_AT_ONCE, options.moveBytesPerSecond()),
                 Times.DEFAULT);
     }
 

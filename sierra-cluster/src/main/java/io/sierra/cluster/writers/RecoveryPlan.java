@@ -88,9 +88,11 @@ record RecoveryPlan(RecoveryOutcome outcome, @Nullable ForcedVoters forced) {
                 logs.stream()
                         .filter(log ->
                                 voters.contains(log.member())
-                                        && log.end().compareTo(candidate.end()) <= 0)
+                                        && log.electionEnd().compareTo(candidate.end()) <= 0)
                         .count();
-        return voters.contains(candidate.member()) && 2 * votes > voters.size();
+        return voters.contains(candidate.member())
+                && candidate.end().equals(candidate.electionEnd())
+                && 2 * votes > voters.size();
     }
 
     /** Ranks logs as an election does, but never prefers a log that lacks a committed index. */

@@ -58,4 +58,35 @@ final class LogCopyLimitsTest {
         assertThat(stuck.take(21_000, /* isShort= */ false, 0)).isFalse();
         assertThat(stuck.take(30_000, /* isShort= */ false, 0)).isTrue();
     }
+
+    @Test
+    void partitionsOfOneBucket_shareAPermit() {
+        CopyLimits node = new CopyLimits(1, BYTES_PER_SECOND);
+        LogCopyPermit first = new LogCopyPermit(node.ofBucket(0));
+        LogCopyPermit waiting = new LogCopyPermit(node.ofBucket(0));
+        LogCopyPermit other = new LogCopyPermit(node.ofBucket(1));
+        assertThat(first.take(0, /* isShort= */ false, 0)).isTrue();
+        assertThat(waiting.take(0, /* isShort= */ false, 0)).isTrue();
+        assertThat(first.take(19_000, /* isShort= */ false, 5)).isTrue();
+        assertThat(waiting.take(20_000, /* isShort= */ false, 0)).isTrue();
+        first.end();
+        assertThat(other.take(20_000, /* isShort= */ false, 0)).isFalse();
+        waiting.end();
+        assertThat(other.take(20_000, /* isShort= */ false, 0)).isTrue();
+    }
+
+    @Test
+    void copyThatIsAhead_waitsUntilTheSlowestAdvancesOrStalls() {
+        CopySweep sweep = new CopySweep();
+        var slow = new LeaderState.MemberProgress(new Member(1, 1), 1, new Message.Round(0, 0));
+        var fast = new LeaderState.MemberProgress(new Member(2, 1), 1, new Message.Round(0, 0));
+        assertThat(sweep.mustWait(slow, 0, 0)).isFalse();
+        assertThat(sweep.mustWait(fast, 1, 0)).isFalse();
+        assertThat(sweep.mustWait(fast, 2, 0)).isTrue();
+        assertThat(sweep.mustWait(slow, 1, 0)).isFalse();
+        assertThat(sweep.mustWait(fast, 2, 0)).isFalse();
+        assertThat(sweep.mustWait(fast, 3, 2_000)).isTrue();
+        assertThat(sweep.mustWait(slow, 1, 4_000)).isFalse();
+        assertThat(sweep.mustWait(fast, 3, 4_000)).isFalse();
+    }
 }

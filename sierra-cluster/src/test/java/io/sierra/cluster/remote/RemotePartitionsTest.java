@@ -27,6 +27,7 @@ import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StoredBytes;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.read.internal.PartitionScan;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -42,7 +43,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -505,5 +508,79 @@ final class RemotePartitionsTest {
                 .isInstanceOf(PartitionUnreachableException.class);
         kept.forEach(StoredBytes::close);
         keepLargeValue().close();
+    }
+
+    private List<Long> readPrefetched(long first, long last, long end) throws IOException {
+        EventReader batching = reader().batching();
+        batching.prefetch(Stream.of(PartitionScan.of(partitionId, 0, end)), 10);
+        List<Long> sequences = new ArrayList<>();
+        assertThat(
+                        batching.scanPartition(
+                                partitionId,
+                                first,
+                                last,
+                                Long.MAX_VALUE,
+                                end,
+                                event -> sequences.add(event.partitionSequence())))
+                .isFalse();
+        return sequences;
+    }
+
+    @Test
+    void prefetch_answersScansOfManyPartitionsWithOneRequest() throws IOException {
+        EventStore full = stores.getLast();
+        for (int i = 0; i < 40; i++) {
+            full.append(
+                    new NewEvent(
+                            StreamId.of("other-" + i),
+                            new byte[] {'E'},
+                            null,
+                            new ExpectedVersion.Any(),
+                            NewEvent.NOW,
+                            new byte[0],
+                            new byte[0]));
+        }
+        long[] ends = full.reader().watermarks(full.partitioning());
+        EventReader batching = reader().batching();
+        batching.prefetch(
+                IntStream.range(0, ends.length)
+                        .mapToObj(id -> PartitionScan.of(id, ends[id] - 3, ends[id])),
+                12);
+        for (int id = 0; id < ends.length; id++) {
+            List<Long> sequences = new ArrayList<>();
+            batching.scanPartition(
+                    id,
+                    ends[id] - 2,
+                    ends[id] - 2,
+                    9,
+                    ends[id],
+                    event -> sequences.add(event.partitionSequence()));
+            assertThat(sequences).containsExactly(ends[id] - 2);
+        }
+        assertThat(sent).hasSize(1);
+    }
+
+    @Test
+    void scanBeyondThePrefetchedEvents_fetchesGrowingBatches_andLargeEventsSingly()
+            throws IOException {
+        var _ = appendLargeEvents();
+        assertThat(readPrefetched(0, EVENTS + 1, EVENTS + 2)).isEqualTo(upTo(EVENTS + 2));
+        assertThat(sent).filteredOn(ReadRequest.ScanBatch.class::isInstance).hasSize(3);
+    }
+
+    @Test
+    void prefetch_fromFailedOrOlderNodes_fallsBackToSingleReads() throws IOException {
+        dead.add(1);
+        assertThat(readPrefetched(3, 4, EVENTS)).containsExactly(3L, 4L);
+        nodes.getFirst().releases().onHello(1, new Release("0.4.0", 7));
+        nodes.getFirst().releases().onHello(2, new Release("0.4.0", 7));
+        assertThat(readPrefetched(3, 4, EVENTS)).containsExactly(3L, 4L);
+        assertThat(sent).hasOnlyElementsOfType(ReadRequest.PartitionEvents.class);
+    }
+
+    @Test
+    void prefetch_beyondTheEndOfAllReplicas_hidesNoFailure() {
+        assertThatThrownBy(() -> readPrefetched(0, 1, EVENTS + 1))
+                .hasMessageContaining("has not caught up");
     }
 }

@@ -141,6 +141,7 @@ final class ClusterStoreSimulation {
         if (isScaledOut) {
             readAtEveryNode();
         }
+        awaitCleanup();
         requireErased();
         if (!isScaledOut && servers.size() == wanted.nodeCount()) {
             confirmed.forget();
@@ -227,6 +228,30 @@ final class ClusterStoreSimulation {
         stopFaults();
         awaitMoves();
         readAtEveryNode();
+    }
+
+    private void awaitCleanup() {
+        for (int id = 0; id < world.partitioning().partitionCount(); id++) {
+            int partitionId = id;
+            await("moved partitions are deleted", () -> formerReplicaOf(partitionId));
+        }
+    }
+
+    /**
+     * Names a node that holds other partitions and still stores this one; null if there is none.
+     */
+    private @Nullable String formerReplicaOf(int partitionId) {
+        for (SimulatedServer server : members()) {
+            SimulatedProcess node = server.process();
+            if (node != null
+                    && !placement.replicasOf(partitionId).contains(server.index())
+                    && node.store().reader().watermark(partitionId) > 0
+                    && IntStream.range(0, world.partitioning().partitionCount())
+                            .anyMatch(node::readsLocally)) {
+                return "partition %d at %s".formatted(partitionId, node.self());
+            }
+        }
+        return null;
     }
 
     private void awaitMoves() {

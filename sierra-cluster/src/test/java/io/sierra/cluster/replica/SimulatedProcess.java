@@ -10,6 +10,7 @@ import io.sierra.cluster.membership.Hello;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.partition.CopyLimits;
 import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.remote.ReplicaCleaner;
 import io.sierra.cluster.writers.SimulatedReadPath;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
@@ -20,6 +21,7 @@ import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -45,6 +47,7 @@ final class SimulatedProcess {
     private final Replicas replicas;
     private final SimulatedReadPath clientSide;
     private final SimulatedMembership membership;
+    private final ReplicaCleaner cleaner;
     private final List<AgentRun> runs = new ArrayList<>();
     private final long[] seenEnds;
     private final Set<Integer> shownBuckets = new HashSet<>();
@@ -52,6 +55,7 @@ final class SimulatedProcess {
     /** Random offset of this process's monotonic clock. */
     private final long clockOffset;
 
+    private final long startedNanos = System.nanoTime();
     private boolean isEnded;
     private long frozenUntil;
 
@@ -139,6 +143,14 @@ final class SimulatedProcess {
             this.membership =
                     new SimulatedMembership(
                             world, wanted, zone, disk.device(), identity, isEmpty, table, replicas);
+            clientSide.known().removed().load(disk.device(), identity.clusterId());
+            this.cleaner =
+                    new ReplicaCleaner(
+                            store,
+                            disk.device(),
+                            clientSide.known(),
+                            replicas,
+                            Duration.ofMillis(10));
         } catch (IOException | RuntimeException e) {
             isEnded = true;
             replica.close();
@@ -249,6 +261,12 @@ final class SimulatedProcess {
 
     /** Checks the newly visible events against the reference model. */
     private void showEvents() {
+        for (int id : clientSide.known().removed().floors().keySet()) {
+            if (seenEnds[id] > 0 && store().reader().watermark(id) == 0) {
+                world.note("%s has removed partition %d", self, id);
+                seenEnds[id] = 0;
+            }
+        }
         for (int bucketId : shownBuckets) {
             for (int partitionId : world.partitioning().partitionsOf(bucketId)) {
                 try {
@@ -329,7 +347,13 @@ final class SimulatedProcess {
 
     void look() {
         if (!isDown()) {
-            membership.look();
+            membership.look(); // Metadata has real timestamps, so a time in the past keeps it from
+            // expiring.
+            clientSide.known().review(startedNanos);
+            clientSide.known().assignBy(_ -> true); // the placement may have changed
+
+            cleaner.review(
+                    nanoTime(), membership.state().identity(), membership.state().placement());
             wake();
         }
     }

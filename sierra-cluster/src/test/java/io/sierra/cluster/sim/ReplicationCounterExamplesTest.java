@@ -31,6 +31,30 @@ final class ReplicationCounterExamplesTest {
         return messages.stream().filter(message -> message instanceof Message.Ack).toList();
     }
 
+    @Test // rule M7 in replication.md
+    void replicaThatDeletedItsLog_electsNoCandidateThatLacksThoseEntries() {
+        stage.elect(a, c);
+        stage.append(a, 1);
+        stage.exchange(a, c);
+        LogPoint floor = c.log.end();
+        stage.dropAll();
+        c.loseDisk(c.member.incarnation());
+        c.start(stage.now());
+        c.replica.setFloor(floor);
+
+        stage.campaign(b, c);
+        assertThat(stage.isLeading(b)).isFalse();
+        stage.dropAll();
+        stage.elect(a, c);
+    }
+
+    @Test // rule M7 in replication.md
+    void replicaThatIsCopyingItsDeletedLogAgain_doesNotCampaign() {
+        c.replica.setFloor(new LogPoint(1, 5));
+        stage.campaign(c, b);
+        assertThat(stage.isLeading(c)).isFalse();
+    }
+
     @Test // counterexample x1 in replication.md
     void entryOfLowerTerm_canReplaceEntryOfHigherTerm() {
         stage.elect(a, c);

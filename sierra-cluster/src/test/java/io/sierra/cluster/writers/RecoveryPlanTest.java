@@ -30,7 +30,8 @@ final class RecoveryPlanTest {
                         term,
                         committed,
                         index,
-                        voters),
+                        voters,
+                        new LogPoint(term, index)),
                 true,
                 term,
                 committed,
@@ -98,5 +99,25 @@ final class RecoveryPlanTest {
         ClusterStatus status = new ClusterStatus(0, 2, 2, List.of(), nodes, List.of(), List.of());
         assertThatThrownBy(() -> PartitionRecovery.survivors(status, Set.of()))
                 .hasMessageContaining("node 1 runs version 0.4.0");
+    }
+
+    @Test
+    void voterThatDeletedItsLog_givesAStaleLogNoQuorum() {
+        LogReport deleted =
+                new LogReport(
+                        new Member(1, 1),
+                        new LogPoint(0, 0),
+                        2,
+                        0,
+                        0,
+                        List.of(),
+                        new LogPoint(2, 20));
+        assertThat(
+                        plan(
+                                        copy(0, 1, 9, 5, members(0, 1, 3)),
+                                        new Copy(1, deleted, false, 2, 0, 0))
+                                .outcome()
+                                .action())
+                .isEqualTo(Action.RECOVER);
     }
 }

@@ -3,6 +3,7 @@ package io.sierra.cluster.writers;
 import io.sierra.cluster.LatestEnd;
 import io.sierra.cluster.MessageKinds;
 import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.remote.KnownPartitions;
 import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.replica.Replicas;
@@ -70,6 +71,10 @@ public final class SimulatedReadPath {
 
     public void beginIncarnation(Member self) {
         remote.beginIncarnation(self);
+    }
+
+    public KnownPartitions known() {
+        return remote.known();
     }
 
     public boolean readsLocally(int partitionId) {

@@ -44,6 +44,9 @@ public final class RealCluster implements AutoCloseable {
     /** The member timeout of consumer groups. */
     public int memberTimeoutMillis = 45_000;
 
+    /** The client address that each node advertises, by node index. */
+    public IntFunction<String> advertised = _ -> "";
+
     private record Running(LocalNode node, SierraServer server) {}
 
     /** Prepares {@code count} nodes under {@code directory}, without starting them. */
@@ -81,7 +84,7 @@ public final class RealCluster implements AutoCloseable {
                         /* multicast= */ false,
                         /* keys= */ null,
                         /* moveBytesPerSecond= */ 16_000_000,
-                        "",
+                        advertised.apply(index),
                         "test",
                         appendTimeout);
         LocalNode node =

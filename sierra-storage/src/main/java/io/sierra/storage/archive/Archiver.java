@@ -378,6 +378,11 @@ public final class Archiver implements AutoCloseable {
                                 device.describe(path),
                                 due.end.fileOffset)
                         : List.of(device.describe(path) + " is missing");
+        if (!store.buckets()
+                .get(due.segment.bucketId())
+                .read(() -> openBuckets().contains(due.bucket))) {
+            return; // the bucket's files were swapped during the check
+        }
         if (!found.isEmpty()) {
             corruptions.put(due.segment, found.getFirst());
             status = status.withDue(status.dueSegments() - 1);

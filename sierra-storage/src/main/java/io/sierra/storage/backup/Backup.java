@@ -1,5 +1,6 @@
 package io.sierra.storage.backup;
 
+import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.BackupSnapshotPosition.CutSegment;
@@ -69,6 +70,8 @@ public final class Backup {
 
     /** Time of each segment's last compaction before the backup's first snapshot. */
     private final Map<SegmentId, Long> generations = new HashMap<>();
+
+    private final Map<SegmentId, Integer> logCounts = new HashMap<>();
 
     /** True if a segment was compacted after the backup's first snapshot. */
     private boolean isCutOutdated;
@@ -150,10 +153,34 @@ public final class Backup {
         }
     }
 
+    /**
+     * Throws if a copy is from before a partition was removed, and so does not fit later segments.
+     */
+    private void requireSameLogs() throws IOException {
+        for (Map.Entry<SegmentId, Integer> before : logCounts.entrySet()) {
+            if (logCountOf(store, before.getKey()) < before.getValue()) {
+                throw new IOException(
+                        "the node removed partitions during the backup: run the backup again");
+            }
+        }
+    }
+
+    /** Returns the number of partitions in a segment's checkpoint; 0 if it is unreadable. */
+    private static int logCountOf(StoreFiles files, SegmentId id) {
+        try {
+            return files.checkpoint(id).map(List::size).orElse(0);
+        } catch (IOException _) { // the copy step reports the error
+            return 0;
+        }
+    }
+
     private void recordGenerations() throws IOException {
         for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
             for (SegmentFile file : store.segments(bucketId)) {
                 generations.put(file.id(), generationOf(store, file.id()));
+                if (store.meta().features().contains(Features.REPLICAS)) {
+                    logCounts.putIfAbsent(file.id(), logCountOf(store, file.id()));
+                }
             }
         }
     }
@@ -195,6 +222,7 @@ public final class Backup {
                         cut.isOfOneInstant(),
                         copies,
                         cut.partitions());
+        requireSameLogs();
         target.write(manifest);
         return new Result(manifest, copiedFiles, copiedBytes);
     }

@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.segment.SegmentId;
@@ -39,7 +40,14 @@ public final class ArchiveNotes {
 
     /** Writes a note for the segment's archived file, if any. Call before replacing the link. */
     public static void beforeReplacing(Device device, SegmentId segment) throws IOException {
-        Optional<String> target = device.linkTarget(segment.dataFile());
+        beforeDeleting(device, segment, segment.dataFile());
+    }
+
+    /** Like {@link #beforeReplacing}, for a former data file of the segment. */
+    @Internal
+    public static void beforeDeleting(Device device, SegmentId segment, String path)
+            throws IOException {
+        Optional<String> target = device.linkTarget(path);
         if (target.isPresent()) {
             add(device, segment, new ArchivedFile(target.get()));
         }

@@ -8,6 +8,7 @@ import io.sierra.storage.deadline.internal.DeadlineScheduler;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.internal.BackPressureCounts;
+import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.PartitionFailedException;
@@ -18,7 +19,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,14 +39,21 @@ import org.slf4j.LoggerFactory;
 public final class Bucket implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Bucket.class);
     private static final int ALL_PERCENT = 100;
+    private static final long READER_WAIT_MILLIS = 100;
     private static final long MEBIBYTE = 1 << 20;
 
     private final int bucketId;
     private final Map<Integer, PartitionLog> logs;
-    private final DamageNotes notes;
+    @Published private volatile DamageNotes notes;
+    private final IndexOptions options;
+
+    /** Keeps readers out while the files of a replicated bucket are swapped. */
+    private final ReadWriteLock swapping = new ReentrantReadWriteLock();
+
+    @Published private volatile @Nullable PartitionRemoval removal;
 
     /** The result of recovery, or null if recovery failed with an unexpected exception. */
-    private final @Nullable RecoveredBucket recovered;
+    @Published private volatile @Nullable RecoveredBucket recovered;
 
     private final BackgroundTask loading;
     private final Loading progress;
@@ -168,6 +180,7 @@ public final class Bucket implements AutoCloseable {
         this.bucketId = bucketId;
         this.logs = logs;
         this.notes = notes;
+        this.options = options;
         this.recovered = recovered;
         this.progress = new Loading(bucketId, plannedBytes);
         this.state = progress;
@@ -340,6 +353,74 @@ public final class Bucket implements AutoCloseable {
         onChange.run();
     }
 
+    /** Starts to remove the logs of partitions. Bucket thread only, while no removal is running. */
+    @Internal
+    public void startRemoval(Set<Integer> partitionIds) {
+        removal =
+                new PartitionRemoval(
+                        this, Objects.requireNonNull(recovered), options, partitionIds);
+    }
+
+    /** Returns the running removal, or null. */
+    @Internal
+    public @Nullable PartitionRemoval removal() {
+        PartitionRemoval last = removal;
+        return last == null || last.isDone() ? null : last;
+    }
+
+    /** Runs a read, during which the bucket keeps its store. */
+    @Internal
+    public <T> T read(MappedPages.Read<T> read) throws IOException {
+        swapping.readLock().lock();
+        try {
+            return MappedPages.read(read);
+        } finally {
+            swapping.readLock().unlock();
+        }
+    }
+
+    /** Returns the action's result, or false if a long read prevents the action. */
+    boolean runWithoutReaders(BooleanSupplier action) {
+        try {
+            if (!swapping.writeLock().tryLock(READER_WAIT_MILLIS, TimeUnit.MILLISECONDS)) {
+                return false;
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+        try {
+            return action.getAsBoolean();
+        } finally {
+            swapping.writeLock().unlock();
+        }
+    }
+
+    /** Replaces the closed store. Only the logs of the {@code removed} partitions may differ. */
+    void reopen(Set<Integer> removed) throws IOException {
+        RecoveredBucket before = Objects.requireNonNull(recovered);
+        RecoveredBucket after = before.recoverAgain(options);
+        try {
+            for (PartitionLog log : after.logs().values()) {
+                PartitionLog previous =
+                        Objects.requireNonNull(before.logs().get(log.partitionId()));
+                if (removed.contains(log.partitionId())) {
+                    deadlines.forget(log.partitionId());
+                } else if (log.lastLogIndex() != previous.lastLogIndex()) {
+                    throw new IOException(
+                            "compaction has changed the log of partition " + log.partitionId());
+                }
+                log.succeed(previous);
+            }
+            state = new Open(after.open(_ -> {}, backPressure, deadlines));
+        } catch (IOException | RuntimeException e) {
+            after.close();
+            throw e;
+        }
+        notes = after.notes();
+        recovered = after;
+    }
+
     /** Cancels loading, if it is in progress, without waiting for it to stop. */
     public void stopLoading() {
         loading.stop(); // first, so that the cancellation is not treated as a failure
@@ -353,6 +434,9 @@ public final class Bucket implements AutoCloseable {
     public void close() throws IOException {
         stopLoading();
         loading.close();
+        if (removal != null) {
+            removal.close();
+        }
         if (state instanceof Open(BucketStore store)) {
             store.close();
         } else if (recovered != null) {

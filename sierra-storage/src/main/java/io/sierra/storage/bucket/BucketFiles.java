@@ -45,6 +45,21 @@ public record BucketFiles(
         RandomGenerator secrets,
         long eraseDelayMillis) {
 
+    /** Returns the same settings for the files on another device. */
+    BucketFiles on(Device other, int maxMappings) {
+        return new BucketFiles(
+                other,
+                new MappingCache(other, maxMappings),
+                storeId,
+                segmentSizeBytes,
+                lengths,
+                background,
+                clock,
+                features,
+                secrets,
+                eraseDelayMillis);
+    }
+
     SegmentId segment(int bucketId, int segmentNumber) {
         return new SegmentId(bucketId, segmentNumber, SegmentId.saltOf(storeId));
     }

@@ -2,6 +2,7 @@ package io.sierra.storage.bucket;
 
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.internal.Internal;
+import io.sierra.storage.bucket.internal.BucketSwap;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.IndexRecovery;
 import io.sierra.storage.index.OpenIndex;
@@ -36,7 +37,7 @@ public final class BucketRecovery {
     private final Map<Integer, PartitionLog> logs = new HashMap<>();
     private final List<String> findings = new ArrayList<>();
 
-    private BucketRecovery(
+    BucketRecovery(
             int bucketId,
             Partitioning partitioning,
             BucketFiles files,
@@ -110,6 +111,9 @@ public final class BucketRecovery {
         BucketRecovery recovery =
                 new BucketRecovery(
                         bucketId, partitioning, files, cacheBytes, random, quorum, damageListener);
+        BucketSwap swap = new BucketSwap(files.device(), bucketId);
+        swap.complete();
+        swap.cleanUp();
         RecoveredBucket recovered;
         try {
             recovered = recovery.recover(indexOptions, tombstones);
@@ -124,7 +128,7 @@ public final class BucketRecovery {
         }
     }
 
-    private RecoveredBucket recover(IndexOptions indexOptions, TombstoneBudget tombstones)
+    RecoveredBucket recover(IndexOptions indexOptions, TombstoneBudget tombstones)
             throws IOException {
         SpareSegment.deleteStale(files.device(), bucketId);
         int last = lastSegment.find();

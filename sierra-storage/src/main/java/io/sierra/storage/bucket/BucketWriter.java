@@ -195,6 +195,12 @@ final class BucketWriter implements AutoCloseable {
                 || (own == 0 && all <= maxFrameBytes / 4 * SOLE_ENTRY_QUARTERS);
     }
 
+    /** Returns true if the unsynced entries take a quarter of the limit on uncommitted bytes. */
+    boolean isBatchLarge() {
+        return segmentWriter.stagedEnd() - segmentWriter.durableEnd()
+                > maxFrameBytes / UNCOMMITTED_DIVISOR / 4;
+    }
+
     /** Ensures that the open segment has space for a frame. Returns null, or the failure. */
     @Nullable Failure ensureSpace(int lengthBytes) throws IOException {
         requireLockForBatch(); // preallocation may write far ahead from here on

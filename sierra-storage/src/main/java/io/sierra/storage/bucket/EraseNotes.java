@@ -10,6 +10,7 @@ import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -107,6 +108,14 @@ public final class EraseNotes {
     void onExamined(int segments) {
         Progress now = progress;
         progress = new Progress(now.carriedOut, Math.max(now.examinedSegments, segments));
+    }
+
+    /** Durably forgets partitions, whose tombstones must be applied again if they return. */
+    void remove(Set<Integer> partitionIds) throws IOException {
+        Map<Integer, Long> carriedOut = new TreeMap<>(progress.carriedOut);
+        carriedOut.keySet().removeAll(partitionIds);
+        progress = new Progress(carriedOut, progress.examinedSegments);
+        save();
     }
 
     void save() throws IOException {

@@ -34,13 +34,11 @@ final class LogEntryReader implements AutoCloseable {
     /** Maximum bytes per scan step; large enough for the scan to outpace new appends. */
     private static final long MAX_STEP_BYTES = 4 << 20;
 
-    /** Minimum scan steps per segment, so that small segments behave like large ones. */
-    private static final int MIN_STEPS = 8;
-
     private final int bucketId;
     private final BucketFiles files;
     private final ArchiveFrameFetcher archive;
     private final long stepBytes;
+    private final SegmentLocator locator;
 
     /** Cached segments by number, least recently used first. */
     private final Map<Integer, SegmentEntryIndex> segments =
@@ -61,7 +59,9 @@ final class LogEntryReader implements AutoCloseable {
         this.bucketId = bucketId;
         this.files = files;
         this.archive = archive;
-        this.stepBytes = Math.min(MAX_STEP_BYTES, files.segmentSizeBytes() / MIN_STEPS);
+        this.locator = new SegmentLocator(bucketId, files);
+        this.stepBytes =
+                Math.min(MAX_STEP_BYTES, files.segmentSizeBytes() / SegmentEntryIndex.MIN_STEPS);
     }
 
     /** Returns true if {@link #read} needs no long scan. Otherwise starts a scan if none runs. */
@@ -92,8 +92,7 @@ final class LogEntryReader implements AutoCloseable {
 
     private boolean mayBeArchived(int partitionId, long logIndex) throws IOException {
         int end = archive.end();
-        return end > 0
-                && logIndex < SegmentEntryIndex.firstIndex(files, bucketId, end, partitionId);
+        return end > 0 && locator.isBefore(end, partitionId, logIndex);
     }
 
     /** Starts or polls the background scan of an archived segment. Returns true once it is done. */
@@ -136,7 +135,7 @@ final class LogEntryReader implements AutoCloseable {
     /** Runs on a background thread, so it must not touch the bucket thread's state. */
     private SegmentEntryIndex readArchived(int partitionId, long logIndex, int end)
             throws IOException {
-        int number = numberOfSegmentWith(partitionId, logIndex, 0, end - 1);
+        int number = locator.find(partitionId, logIndex, 0, end - 1);
         SegmentEntryIndex segment =
                 new SegmentEntryIndex(files, bucketId, number, /* isSealed= */ true);
         try {
@@ -251,22 +250,18 @@ final class LogEntryReader implements AutoCloseable {
     private SegmentEntryIndex findSegmentWith(int partitionId, long logIndex, int lastSegment)
             throws IOException {
         int first = mayBeArchived(partitionId, logIndex) ? 0 : archive.end();
-        return segment(numberOfSegmentWith(partitionId, logIndex, first, lastSegment), lastSegment);
+        return segment(locator.find(partitionId, logIndex, first, lastSegment), lastSegment);
     }
 
-    private int numberOfSegmentWith(int partitionId, long logIndex, int first, int last)
-            throws IOException {
-        int low = first;
-        int high = last;
-        while (low < high) { // finds the last segment whose checkpoint precedes the entry
-            int middle = (low + high + 1) >>> 1;
-            if (SegmentEntryIndex.firstIndex(files, bucketId, middle, partitionId) <= logIndex) {
-                low = middle;
-            } else {
-                high = middle - 1;
-            }
+    /** Returns the entry's segment, or a lower bound if that would need cold storage. */
+    int segmentOf(int partitionId, long logIndex, int lastSegment) {
+        try {
+            return mayBeArchived(partitionId, logIndex)
+                    ? locator.estimate(partitionId, logIndex)
+                    : locator.find(partitionId, logIndex, archive.end(), lastSegment);
+        } catch (IOException _) {
+            return lastSegment; // read() reports the error
         }
-        return low;
     }
 
     /** Returns true if the cached index is valid; false if its segment was sealed later. */

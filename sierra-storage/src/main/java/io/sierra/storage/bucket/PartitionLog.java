@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class PartitionLog {
     private final IntConsumer onFailure;
-    private final Watermark watermark = new Watermark();
+    private Watermark watermark = new Watermark();
     private final LogFollower<UnconfirmedEntry> entries;
     private final ConfigurationHistory configurations = new ConfigurationHistory();
 
@@ -83,6 +83,13 @@ final class PartitionLog {
 
     Watermark watermark() {
         return watermark;
+    }
+
+    /** Takes over the watermark that readers know from before the bucket was reopened. */
+    void succeed(PartitionLog previous) {
+        previous.watermark.resetTo(watermark.end());
+        watermark = previous.watermark;
+        replicatedNanos = previous.replicatedNanos;
     }
 
     long lastLogIndex() {

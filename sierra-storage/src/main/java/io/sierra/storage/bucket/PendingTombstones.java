@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -97,6 +98,12 @@ final class PendingTombstones {
     private final Map<Long, Long> doneMillis = new HashMap<>();
 
     private boolean isInBatch;
+
+    /** No batch starts while this returns false. */
+    private BooleanSupplier mayStart = () -> true;
+
+    /** True from the selection of a batch until its end. */
+    private boolean isSelected;
 
     private long retryMillis = Long.MIN_VALUE;
     private long lastExpiryMillis;
@@ -236,6 +243,10 @@ final class PendingTombstones {
 
     /** Selects the next batch. The batch is empty unless {@link #onDurable} was called first. */
     synchronized List<Erasure> nextBatch(long nowMillis, boolean isUrgent) {
+        isSelected = false;
+        if (!mayStart.getAsBoolean()) {
+            return List.of();
+        }
         durable =
                 durable.stream()
                         .filter(next ->
@@ -243,7 +254,14 @@ final class PendingTombstones {
                                         || next.tombstone.expiry() == null
                                         || next.dueMillis <= nowMillis)
                         .toList();
+        isSelected = !durable.isEmpty();
         return durable.stream().map(PendingEntry::tombstone).toList();
+    }
+
+    /** Starts no batch until the condition holds. Returns false while a batch is still running. */
+    synchronized boolean pauseUntil(BooleanSupplier condition) {
+        mayStart = condition;
+        return !isSelected;
     }
 
     synchronized void onBegin(boolean hasExpiries, long nowMillis) {
@@ -285,6 +303,7 @@ final class PendingTombstones {
     synchronized void onEnd(
             List<Erasure> carriedOut, Map<Erasure, String> blocked, long nowMillis) {
         isInBatch = false;
+        isSelected = false;
         retryMillis = nowMillis + RETRY_MILLIS;
         blockReasons.clear();
         blocked.forEach((tombstone, reason) -> blockReasons.put(keyOf(tombstone), reason));

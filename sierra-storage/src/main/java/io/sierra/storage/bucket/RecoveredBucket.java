@@ -3,12 +3,15 @@ package io.sierra.storage.bucket;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.deadline.internal.DeadlineScheduler;
 import io.sierra.storage.index.BucketIndex;
+import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.IndexRecovery;
 import io.sierra.storage.index.OpenIndex;
 import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.internal.TombstoneBudget;
+import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -79,6 +82,31 @@ final class RecoveredBucket implements AutoCloseable {
 
     int bucketId() {
         return bucketId;
+    }
+
+    BucketFiles files() {
+        return files;
+    }
+
+    /** Recovers the bucket from its current files, with the commit indexes of its closed store. */
+    RecoveredBucket recoverAgain(IndexOptions options) throws IOException {
+        Map<Integer, Long> committed = new HashMap<>();
+        logs().forEach((id, log) -> committed.put(id, log.confirmedLogIndex()));
+        files.mappings().invalidateAll(SegmentId.bucketDirectory(bucketId));
+        tombstones.set(bucketId, 0);
+        Quorum known = (id, last) -> Math.min(last, committed.getOrDefault(id, 0L));
+        RecoveredBucket again =
+                new BucketRecovery(
+                                bucketId,
+                                partitioning,
+                                files,
+                                cacheBytes,
+                                random,
+                                known,
+                                damageListener)
+                        .recover(options, tombstones);
+        committed.clear(); // from now on, only replication commits entries
+        return again;
     }
 
     DamageNotes notes() {

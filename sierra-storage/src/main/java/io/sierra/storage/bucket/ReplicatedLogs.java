@@ -1,6 +1,7 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.Features;
 import io.sierra.storage.concurrent.OwnedBy;
@@ -123,6 +124,12 @@ public final class ReplicatedLogs implements AutoCloseable {
     /** Returns true if there is disk space to {@link #add} the first entry of a new term. */
     public boolean hasRoomToLead() {
         return hasSpace((int) FrameEncoder.lengthOfEntry(0), /* isVote= */ true);
+    }
+
+    /** Returns true if the batch should end, because further entries might be rejected. */
+    @Internal
+    public boolean isBatchLarge() {
+        return writer.isBatchLarge();
     }
 
     /** Returns true if there is disk space for events. Rechecks a disk that was full. */
@@ -338,6 +345,14 @@ public final class ReplicatedLogs implements AutoCloseable {
     /** Returns true if {@link #read} needs no long scan. Otherwise starts an incremental scan. */
     public boolean isAtHand(int partitionId, long logIndex) {
         return stored.isAtHand(partitionId, logIndex, writer.segments() - 1, writer.writtenEnd());
+    }
+
+    /** Returns the approximate number of an entry's segment, or -1 for the two newest segments. */
+    @Internal
+    public int oldSegmentOf(int partitionId, long logIndex) {
+        int last = writer.segments() - 1;
+        int segment = stored.segmentOf(partitionId, logIndex, last);
+        return segment < last - 1 ? segment : -1;
     }
 
     /** Returns true if an incremental scan is in progress, which {@link #search} must advance. */

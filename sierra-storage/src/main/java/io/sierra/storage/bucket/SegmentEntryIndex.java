@@ -22,8 +22,11 @@ import java.util.Map;
 /** An in-memory index of one segment's entries, by partition and log index. */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class SegmentEntryIndex implements AutoCloseable {
-    /** Read size for single entries. Small, because a partition's entries are far apart. */
-    private static final int ENTRY_CHUNK_BYTES = 8 * FileWindow.BLOCK_BYTES;
+    /** Read size of a scan. Small, because each cached segment keeps a buffer. */
+    private static final int CHUNK_BYTES = 32 * FileWindow.BLOCK_BYTES;
+
+    /** Minimum scan steps per segment, so that small segments behave like large ones. */
+    static final int MIN_STEPS = 8;
 
     private final FrameSearch entrySearch;
 
@@ -50,31 +53,24 @@ final class SegmentEntryIndex implements AutoCloseable {
             checkpoint(files, bucketId, number + 1)
                     .forEach(end -> confirmedEnds.put(end.partitionId(), end.lastLogIndex()));
         }
-        this.entrySearch = open(files, segment);
+        // A scan step discards the rest of its last read, so one read just covers a short step.
+        long blocks = files.segmentSizeBytes() / MIN_STEPS / FileWindow.BLOCK_BYTES + 2;
+        int chunkBytes = (int) Math.min(CHUNK_BYTES, blocks * FileWindow.BLOCK_BYTES);
+        this.entrySearch = open(files, segment, chunkBytes);
     }
 
-    private static FrameSearch open(BucketFiles files, SegmentId segment) throws IOException {
-        DeviceFile file = files.device().openForReading(segment.dataFile());
-        int length = Math.max(ENTRY_CHUNK_BYTES, file.blockBytes());
-        return new FrameSearch(segment, file.name(), new FileWindow(file, _ -> {}, length));
-    }
-
-    /** Returns the lowest log index that the partition can have in the given segment. */
-    static long firstIndex(BucketFiles files, int bucketId, int number, int partitionId)
+    private static FrameSearch open(BucketFiles files, SegmentId segment, int chunkBytes)
             throws IOException {
-        return checkpoint(files, bucketId, number).stream()
-                        .filter(position -> position.partitionId() == partitionId)
-                        .mapToLong(Checkpoint.Position::lastLogIndex)
-                        .findFirst()
-                        .orElse(0)
-                + 1;
+        DeviceFile file = files.device().openForReading(segment.dataFile());
+        int length = Math.max(chunkBytes, file.blockBytes());
+        return new FrameSearch(segment, file.name(), new FileWindow(file, _ -> {}, length));
     }
 
     /** Returns the partitions' positions at the start of a segment. Throws if they are corrupt. */
     static List<Checkpoint.Position> checkpoint(BucketFiles files, int bucketId, int number)
             throws IOException {
         SegmentId segment = files.segment(bucketId, number);
-        try (FrameSearch search = open(files, segment)) {
+        try (FrameSearch search = open(files, segment, FileWindow.BLOCK_BYTES)) {
             List<Checkpoint.Position> positions = search.checkpoint();
             if (positions == null) {
                 throw search.checkpointProblem();
@@ -151,7 +147,7 @@ final class SegmentEntryIndex implements AutoCloseable {
                     "the segment has no log entry of partition " + partitionId);
         }
         long offset = entries.fileOffset(logIndex);
-        if (entrySearch.look(offset) != Verdict.VALID) {
+        if (entrySearch.lookExactly(offset) != Verdict.VALID) {
             throw entrySearch.problemAt(offset);
         }
         if (entrySearch.frame().kind() == FrameKind.GONE) {

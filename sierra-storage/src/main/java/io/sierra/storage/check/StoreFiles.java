@@ -3,6 +3,7 @@ package io.sierra.storage.check;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.bucket.DamageNotes;
+import io.sierra.storage.bucket.internal.BucketSwap;
 import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.index.Bookmarks;
 import io.sierra.storage.index.IndexFiles;
@@ -144,6 +145,11 @@ public final class StoreFiles implements AutoCloseable {
 
     private List<SegmentFile> segments(int bucketId, boolean readsArchive) throws IOException {
         SortedSet<Integer> numbers = segmentNumbers(bucketId);
+        if (numbers.isEmpty() && new BucketSwap(device, bucketId).isIncomplete()) {
+            throw new IOException(
+                    "the compaction of bucket %d is incomplete: start the server, and then repeat the command"
+                            .formatted(bucketId));
+        }
         int count = numbers.isEmpty() ? 0 : numbers.last() + 1;
         if (isIndexed(bucketId, count - 1)) {
             count++; // the successor's directory is lost, or was just created

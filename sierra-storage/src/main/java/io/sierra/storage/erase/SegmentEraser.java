@@ -1,5 +1,6 @@
 package io.sierra.storage.erase;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.index.PacedWriting;
 import io.sierra.storage.index.WritePace;
 import io.sierra.storage.io.Device;
@@ -22,6 +23,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
@@ -59,6 +61,7 @@ public final class SegmentEraser {
     private Predicate<FrameReader> isExpired = _ -> false;
     private @Nullable GoneRuns runs;
     private boolean isPlanned;
+    private Set<Integer> removedPartitions = Set.of();
 
     /** Corrupt ranges found so far, by offset; null if corruption throws instead. */
     private @Nullable Map<Long, DamagedPart> damage;
@@ -93,6 +96,13 @@ public final class SegmentEraser {
     public SegmentEraser expiring(Predicate<FrameReader> expired, @Nullable GoneRuns plan) {
         isExpired = expired;
         runs = plan;
+        return this;
+    }
+
+    /** Makes the rewrite remove whole logs, which is valid only if applied to all segments. */
+    @Internal
+    public SegmentEraser removing(Set<Integer> partitionIds) {
+        removedPartitions = partitionIds;
         return this;
     }
 
@@ -191,7 +201,9 @@ public final class SegmentEraser {
     }
 
     private boolean isDeadEntry(FrameReader frame) {
-        return frame.kind().isLogEntry() && isDead.test(frame.fileOffset());
+        return frame.kind().isLogEntry()
+                && (isDead.test(frame.fileOffset())
+                        || removedPartitions.contains(frame.partitionId()));
     }
 
     private boolean hasErased(FrameReader frame) {
@@ -342,7 +354,10 @@ public final class SegmentEraser {
         if (hasErased(frame) || frame.kind() == FrameKind.ERASED) {
             return aligned(eraser.putWithout(frame, isErased, isExpired, length, batch, stamp));
         }
-        if (frame.kind() == FrameKind.CHECKPOINT) {
+        if (!removedPartitions.isEmpty()
+                && (frame.kind() == FrameKind.CHECKPOINT || frame.kind() == FrameKind.REPLICAS)) {
+            eraser.putWithoutLogs(frame, removedPartitions, nowNanos, batch, stamp);
+        } else if (frame.kind() == FrameKind.CHECKPOINT) {
             eraser.putCheckpoint(frame, nowNanos, batch, stamp);
         } else {
             frame.copyFrame(batch);

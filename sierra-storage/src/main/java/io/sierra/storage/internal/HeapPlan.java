@@ -54,6 +54,7 @@ public final class HeapPlan {
         REMOTE_RESPONSES(Kind.TRANSIENT, 4),
         UNCOMMITTED_PER_PARTITION(Kind.TRANSIENT, 16, 8 << 20),
         COPIES_PER_FEED_PAGE(Kind.TRANSIENT, 128, 2 << 20),
+        PREFETCH_PER_FEED_PAGE(Kind.TRANSIENT, 64, 4 << 20),
         GROUPS_PER_COUNT(Kind.TRANSIENT, 16),
         INDEX_PER_SCAN(Kind.TRANSIENT, 4, 128 << 20);
 

@@ -73,7 +73,7 @@ public interface Device extends AutoCloseable {
     /** Creates a directory and its parents, and syncs their directory entries. */
     void createDirectories(String directory) throws IOException;
 
-    /** Atomically renames a file, replacing any existing file at the target. */
+    /** Atomically renames a file or directory, replacing any existing file at the target. */
     void rename(String from, String to) throws IOException;
 
     /** Deletes a file or an empty directory, if it exists. */

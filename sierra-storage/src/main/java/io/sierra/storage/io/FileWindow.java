@@ -1,5 +1,6 @@
 package io.sierra.storage.io;
 
+import io.sierra.protocol.internal.Internal;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -92,6 +93,25 @@ public final class FileWindow implements AutoCloseable {
             load(fileOffset, Math.clamp(fileEnd - fileOffset, 0, lengthBytes), fileEnd);
         }
         return fileOffset + lengthBytes <= end();
+    }
+
+    /** Tries to load a short range and nothing else, keeping a prefix that is already loaded. */
+    @Internal
+    public void loadExactly(long fileOffset, long lengthBytes) {
+        int loaded = fileOffset == start ? (int) bytes.byteSize() : 0;
+        if (lengthBytes <= loaded || lengthBytes > memory.byteSize() || !unreadable.isEmpty()) {
+            return;
+        }
+        start = fileOffset;
+        try {
+            setLength(
+                    loaded
+                            + file.read(
+                                    memory.asSlice(loaded, lengthBytes - loaded).asByteBuffer(),
+                                    start + loaded));
+        } catch (IOException _) {
+            forget(); // cover() repeats the read, and handles the error
+        }
     }
 
     /** Discards the buffered bytes, so that the next access rereads. Unreadable ranges are kept. */

@@ -1,5 +1,6 @@
 package io.sierra.storage.io;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -110,6 +111,14 @@ public final class MappingCache implements AutoCloseable {
             mapping.markOutdated();
             remove(mapping);
         }
+    }
+
+    /** Invalidates all files below a directory. */
+    @Internal
+    public void invalidateAll(String directory) {
+        mappings.keySet().stream()
+                .filter(path -> path.startsWith(directory + "/"))
+                .forEach(this::invalidate);
     }
 
     public Counters counters() {

@@ -5,10 +5,13 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.internal.TrimTombstoneMetadata;
+import io.sierra.storage.read.internal.PartitionScan;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,6 +75,28 @@ public interface EventReader {
     /** Like {@link #cached(StreamId, PartitionKey, long)}, for the lookup of one event. */
     default @Nullable EventReader cached(EventId id) {
         return null;
+    }
+
+    /** Returns a view for one thread and one reply, in which {@link #prefetch} takes effect. */
+    @Internal
+    default EventReader batching() {
+        return this;
+    }
+
+    /**
+     * Announces scans of different partitions, so that each other node is asked only once. Replaces
+     * the previous announcement.
+     *
+     * @param events how many events the caller will probably read, in time order, beyond the first
+     *     of each scan
+     */
+    @Internal
+    default void prefetch(Stream<PartitionScan> scans, long events) throws IOException {}
+
+    /** Returns true if a batch supplies this sequence, so that reading ahead would gain nothing. */
+    @Internal
+    default boolean isPrefetched(int partitionId, long sequence) {
+        return false;
     }
 
     /** Returns a prefetcher for upcoming reads, for use by one thread. */

@@ -6,6 +6,7 @@ import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.internal.HeapPlan;
 import io.sierra.storage.internal.ReadCacheBudget;
@@ -45,6 +46,12 @@ public final class StoreReader implements EventReader {
          * @throws PartitionFailedException if the bucket cannot be opened
          */
         BucketReader of(int partitionId) throws IOException;
+
+        /** Runs a read, during which the reader of the partition's bucket stays valid. */
+        @Internal
+        default <T> T read(int partitionId, MappedPages.Read<T> read) throws IOException {
+            return MappedPages.read(read);
+        }
     }
 
     /**
@@ -147,7 +154,7 @@ public final class StoreReader implements EventReader {
         int homePartition = partitioning.partitionNamedBy(id);
         if (!hint.saysNothingIsThere()
                 && get(
-                        buckets.of(homePartition),
+                        partitioning.bucketOf(homePartition),
                         id,
                         hint,
                         partitionId -> partitionId == homePartition,
@@ -159,15 +166,14 @@ public final class StoreReader implements EventReader {
             if (hint.saysNothingIsThere() && bucketId == partitioning.bucketOf(homePartition)) {
                 continue;
             }
-            BucketReader bucket;
             try {
-                bucket = buckets.of(bucketId); // partition n is in bucket n
+                var _ = buckets.of(bucketId); // partition n is in bucket n
             } catch (PartitionLoadingException | PartitionFailedException e) {
                 unavailable = e; // the event may be in another bucket
                 continue;
             }
             if (get(
-                    bucket,
+                    bucketId,
                     id,
                     ReadHint.NONE,
                     partitionId -> partitionId != homePartition,
@@ -198,43 +204,44 @@ public final class StoreReader implements EventReader {
     }
 
     private boolean get(
-            BucketReader bucket,
-            EventId id,
-            ReadHint hint,
-            IntPredicate partitions,
-            EventVisitor visitor)
+            int bucketId, EventId id, ReadHint hint, IntPredicate partitions, EventVisitor visitor)
             throws IOException {
 
-        return MappedPages.read(() -> {
-            try (FrameCursor cursor = bucket.cursor()) {
-                // Skip an expired match, because another partition may have a live one.
-                BucketReader.Wanted wanted =
-                        (partitionId, sequence) ->
-                                partitions.test(partitionId)
-                                        && sequence < watermark(partitionId)
-                                        && !cursor.isExpired();
-                boolean found = bucket.find(id, hint, wanted, cursor);
-                if (found) {
-                    visitor.onEvent(cursor);
-                    if (cursor.partitionId() == partitioning.partitionNamedBy(id)) {
-                        bucket.cache().offer(cursor); // no other partition takes precedence
+        return buckets.read(
+                bucketId,
+                () -> {
+                    BucketReader bucket = buckets.of(bucketId);
+                    try (FrameCursor cursor = bucket.cursor()) {
+                        // Skip an expired match, because another partition may have a live one.
+                        BucketReader.Wanted wanted =
+                                (partitionId, sequence) ->
+                                        partitions.test(partitionId)
+                                                && sequence < watermark(partitionId)
+                                                && !cursor.isExpired();
+                        boolean found = bucket.find(id, hint, wanted, cursor);
+                        if (found) {
+                            visitor.onEvent(cursor);
+                            if (cursor.partitionId() == partitioning.partitionNamedBy(id)) {
+                                bucket.cache().offer(cursor); // no other partition takes precedence
+                            }
+                        }
+                        return found;
                     }
-                }
-                return found;
-            }
-        });
+                });
     }
 
     /**
      * Runs a read, and throws if the partition goes offline during it. The read may trigger an
      * index rebuild that discovers lost frames, and would mistake the gap for the stream's end.
      */
-    private <T> T readUnlessOffline(int partitionId, MappedPages.Read<T> read) throws IOException {
+    private <T> T readUnlessOffline(int partitionId, long watermark, MappedPages.Read<T> read)
+            throws IOException {
         String before = offlineReason.apply(partitionId);
         @Nullable T result = null;
         @Nullable IOException failure = null;
         try {
-            result = MappedPages.read(read);
+            result = buckets.read(partitionId, read);
+            requireStored(partitionId, watermark);
         } catch (IOException e) {
             failure = e;
         }
@@ -261,6 +268,7 @@ public final class StoreReader implements EventReader {
         int partitionId = partitioning.partitionOf(partitionKey);
         return readUnlessOffline(
                 partitionId,
+                watermark,
                 () -> {
                     BucketReader bucket = buckets.of(partitionId);
                     CacheFill fill =
@@ -326,6 +334,7 @@ public final class StoreReader implements EventReader {
         return watermark > 0
                 && readUnlessOffline(
                         partitionId,
+                        watermark,
                         () -> {
                             long last =
                                     lastVersion(
@@ -376,6 +385,7 @@ public final class StoreReader implements EventReader {
         int partitionId = partitioning.partitionOf(partitionKey);
         return readUnlessOffline(
                 partitionId,
+                watermark,
                 () -> {
                     BucketReader bucket = buckets.of(partitionId);
                     try (FrameCursor cursor = bucket.cursor()) {
@@ -434,6 +444,7 @@ public final class StoreReader implements EventReader {
             throws IOException {
         return readUnlessOffline(
                 partitionId,
+                endSequence,
                 () ->
                         buckets.of(partitionId)
                                 .expiredRange(partitionId, firstSequence, endSequence));
@@ -445,19 +456,32 @@ public final class StoreReader implements EventReader {
         List<StreamPage> pages = new ArrayList<>();
         for (int bucketId = 0; bucketId < partitioning.bucketCount(); bucketId++) {
             if (isRequested(bucketId, watermarks)) {
-                StreamLister lister = buckets.of(/* partitionId= */ bucketId).lister();
+                int bucket = bucketId;
                 pages.add(
-                        MappedPages.read(
-                                () -> lister.list(range, count, id -> watermarks[id] > 0)));
+                        buckets.read(
+                                bucket,
+                                () ->
+                                        buckets.of(bucket)
+                                                .lister()
+                                                .list(range, count, id -> watermarks[id] > 0)));
             }
         }
         requireOnline(watermarks);
         return StreamPage.merge(pages, count);
     }
 
+    /** Throws if a read may have missed events because its partition was removed meanwhile. */
+    private void requireStored(int partitionId, long watermark) throws IOException {
+        if (watermarks.get(partitionId).wasRemoved(watermark)) {
+            throw new PartitionUnreachableException(
+                    partitionId, "the partition has moved to other nodes");
+        }
+    }
+
     /** Throws if a requested partition is offline, as its stream list may be incomplete. */
-    private void requireOnline(long[] watermarks) throws PartitionFailedException {
+    private void requireOnline(long[] watermarks) throws IOException {
         for (int id = 0; id < watermarks.length; id++) {
+            requireStored(id, watermarks[id]);
             String found = watermarks[id] > 0 ? offlineReason.apply(id) : null;
             if (found != null) {
                 throw new PartitionFailedException(id, found, null);
@@ -475,12 +499,16 @@ public final class StoreReader implements EventReader {
         EventTally tally = new EventTally();
         for (int bucketId = 0; bucketId < partitioning.bucketCount(); bucketId++) {
             if (isRequested(bucketId, watermarks)) {
-                StreamLister lister = buckets.of(/* partitionId= */ bucketId).lister();
+                int bucket = bucketId;
                 tally.add(
-                        MappedPages.read(() ->
-                                prefix.length == 0
-                                        ? lister.count(by, wanted)
-                                        : lister.count(prefix, wanted)));
+                        buckets.read(
+                                bucket,
+                                () ->
+                                        prefix.length == 0
+                                                ? buckets.of(bucket).lister().count(by, wanted)
+                                                : buckets.of(bucket)
+                                                        .lister()
+                                                        .count(prefix, wanted)));
             }
         }
         requireOnline(watermarks);
@@ -512,6 +540,7 @@ public final class StoreReader implements EventReader {
                         : range;
         return readUnlessOffline(
                 partitionId,
+                watermark,
                 () ->
                         buckets.of(partitionId)
                                 .scanStream(
@@ -530,6 +559,7 @@ public final class StoreReader implements EventReader {
             throws IOException {
         return readUnlessOffline(
                 partitionId,
+                watermark,
                 () ->
                         buckets.of(partitionId)
                                 .scanPartition(partitionId, range, count, watermark, visitor));

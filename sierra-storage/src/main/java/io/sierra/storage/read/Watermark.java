@@ -1,17 +1,21 @@
 package io.sierra.storage.read;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Owner;
 import io.sierra.storage.concurrent.Published;
 
 /**
- * A partition's first sequence that readers may not see yet; 0 for an empty partition. It never
- * decreases, and it alone decides which events are visible.
+ * A partition's first sequence that readers may not see yet; 0 for an empty partition. It decreases
+ * only if the partition is removed from this node, and it alone decides which events are visible.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 public final class Watermark {
     private final Owner owner = new Owner();
     @Published private volatile long end;
+
+    /** The highest end before a removal. Guarded by the bucket's lock for readers. */
+    private long removedEnd;
 
     /** Returns the exclusive end of the committed sequences. */
     public long end() {
@@ -28,5 +32,17 @@ public final class Watermark {
     /** Transfers ownership to the next thread that advances the watermark. */
     public void handOver() {
         owner.handOver();
+    }
+
+    /** Sets the end after the bucket was reopened, while no reader runs. */
+    @Internal
+    public void resetTo(long newEnd) {
+        removedEnd = Math.max(removedEnd, end);
+        end = newEnd;
+    }
+
+    /** Returns true if events below an earlier value of this watermark are no longer stored. */
+    boolean wasRemoved(long earlierEnd) {
+        return earlierEnd <= removedEnd && earlierEnd > end;
     }
 }

@@ -1,6 +1,9 @@
 package io.sierra.storage.segment;
 
+import io.sierra.protocol.internal.Internal;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -87,6 +90,43 @@ public final class FrameEraser {
         int start = target.position();
         frame.copyFrame(target);
         target.putLong(start + FrameLayout.TRANSACTION_ID_OFFSET + Long.BYTES, erasedNanos);
+        encoder.restamp(target, start, stamp);
+    }
+
+    /**
+     * Copies a checkpoint or replicas frame as if the logs of some partitions were empty. Promises
+     * remain.
+     */
+    @Internal
+    public void putWithoutLogs(
+            FrameReader frame,
+            Set<Integer> partitionIds,
+            long erasedNanos,
+            ByteBuffer target,
+            FrameStamp stamp) {
+        int start = target.position();
+        int bodyLength = (int) frame.lengthBytes() - FrameLayout.HEADER_LENGTH;
+        // The frames of older releases lack the watermarks at the end, which are cut off again.
+        ByteBuffer body = ByteBuffer.allocate(2 * bodyLength).order(ByteOrder.LITTLE_ENDIAN);
+        if (frame.kind() == FrameKind.CHECKPOINT) {
+            putCheckpoint(frame, erasedNanos, target, stamp);
+            Checkpoint.encode(
+                    body,
+                    frame.checkpoint().stream()
+                            .filter(end -> !partitionIds.contains(end.partitionId()))
+                            .toList());
+        } else {
+            frame.copyFrame(target);
+            ReplicaState.encode(
+                    body,
+                    frame.replicas().stream()
+                            .map(state ->
+                                    partitionIds.contains(state.partitionId())
+                                            ? state.withoutLog()
+                                            : state)
+                            .toList());
+        }
+        target.put(start + FrameLayout.HEADER_LENGTH, body.array(), 0, bodyLength);
         encoder.restamp(target, start, stamp);
     }
 }

@@ -1,5 +1,6 @@
 package io.sierra.storage.segment;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileWindow;
 import io.sierra.storage.segment.FrameReader.Verdict;
@@ -106,6 +107,18 @@ public final class FrameSearch implements AutoCloseable {
             validEnd = frame.nextFileOffset();
         }
         return verdict;
+    }
+
+    /** Like {@link #look}, but reads only the frame's own bytes, without read-ahead. */
+    @Internal
+    public Verdict lookExactly(long fileOffset) throws IOException {
+        window.loadExactly(fileOffset, FrameLayout.HEADER_LENGTH);
+        cover(fileOffset, FrameLayout.HEADER_LENGTH);
+        long length = frame.lookAtHeader(fileOffset);
+        if (length > 0) {
+            window.loadExactly(fileOffset, FrameLayout.align(length));
+        }
+        return look(fileOffset);
     }
 
     private boolean cover(long fileOffset, long lengthBytes) throws IOException {

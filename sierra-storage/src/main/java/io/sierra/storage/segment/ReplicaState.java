@@ -31,6 +31,11 @@ public record ReplicaState(
         return new ReplicaState(partitionId, promised, 0, NO_CONFIGURATION, watermark);
     }
 
+    /** Returns only the promise, in an encoding of the same length. */
+    ReplicaState withoutLog() {
+        return new ReplicaState(partitionId, promised, 0, new byte[configuration.length], 0);
+    }
+
     private ReplicaState withWatermark(long end) {
         return new ReplicaState(partitionId, promised, configurationIndex, configuration, end);
     }

@@ -51,9 +51,31 @@ final class MemoryDirectoryTree {
             return new DirectoryChange(from, to, node, directories);
         }
 
+        boolean movesDirectory() {
+            return node instanceof Directory && !from.isEmpty() && !to.isEmpty();
+        }
+
+        String moved(String path) {
+            return (path + "/").startsWith(from + "/") ? to + path.substring(from.length()) : path;
+        }
+
+        /** Returns this change as it applies once a directory's rename is durable. */
+        DirectoryChange after(DirectoryChange move) {
+            return new DirectoryChange(
+                    move.moved(from),
+                    move.moved(to),
+                    node,
+                    new TreeSet<>(unsyncedDirectories.stream().map(move::moved).toList()));
+        }
+
         /** Applies this change, unless it deletes a directory that still has entries. */
         void applyTo(Map<String, Node> names) {
             if (to.isEmpty() && hasEntries(names, from)) return;
+            if (movesDirectory()) {
+                for (String path : List.copyOf(names.keySet())) {
+                    if (path.startsWith(from + "/")) names.put(moved(path), names.remove(path));
+                }
+            }
             if (!from.isEmpty() && names.get(from) == node) names.remove(from);
             if (!to.isEmpty()) names.put(to, node);
         }
@@ -114,7 +136,8 @@ final class MemoryDirectoryTree {
     }
 
     void rename(String from, String to) throws IOException {
-        Node file = visible.get(from) instanceof Link link ? link : regularFile(from);
+        Node file = visible.get(from);
+        if (file == null) throw new NoSuchFileException(from);
         requireDirectory(DevicePath.parent(to));
         if (visible.get(to) instanceof Directory) throw new FileAlreadyExistsException(to);
         if (visible.get(to) instanceof RegularFile replaced && replaced != file) {
@@ -142,10 +165,17 @@ final class MemoryDirectoryTree {
     void sync(String directory) throws IOException {
         requireDirectory(directory);
         unsynced.forEach(change -> change.unsyncedDirectories().remove(directory));
-        unsynced.stream()
-                .filter(change -> change.unsyncedDirectories().isEmpty())
-                .forEach(change -> change.applyTo(durable));
-        unsynced.removeIf(change -> change.unsyncedDirectories().isEmpty());
+        List<DirectoryChange> left = new ArrayList<>();
+        for (DirectoryChange change : unsynced) {
+            if (!change.unsyncedDirectories().isEmpty()) {
+                left.add(change);
+                continue;
+            }
+            change.applyTo(durable);
+            if (change.movesDirectory()) left.replaceAll(earlier -> earlier.after(change));
+        }
+        unsynced.clear();
+        unsynced.addAll(left);
     }
 
     /** Returns the directory tree and files that survive a power loss. */

@@ -1,28 +1,22 @@
 package io.sierra.client.internal.connection;
 
-import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes appends to partition leaders, as learned from replies, which saves the cluster a round
- * trip. This is only an optimization, because any node accepts any append.
+ * Routes appends to partition leaders and reads to replicas, which saves the cluster a round trip.
+ * This is only an optimization, because any node accepts any call.
  *
  * <p>Caller threads read and update the hints directly, which avoids a thread hand-over.
  */
 final class LeaderRouter {
     private static final int UNKNOWN = -1;
 
-    private static final long DISCOVERY_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-    private final List<NodeAddress> nodes;
-    private final NodeConnector connector;
+    private final NodeDiscovery discovery;
     private final RetryingDispatcher dispatcher;
 
     /** The leader's node index, by partition. */
@@ -31,19 +25,14 @@ final class LeaderRouter {
     /** The session that received the last append, by partition. */
     private final AtomicReferenceArray<@Nullable NodeSession> lastUsed;
 
-    /** Addresses by node index. */
-    private final Map<Integer, NodeAddress> addresses = new ConcurrentHashMap<>();
+    /** See {@link ReadBarriers}. */
+    final long[] replies;
 
     private final Map<NodeAddress, NodeSession> sessions = new ConcurrentHashMap<>();
-    private final AtomicLong nextDiscoveryNanos = new AtomicLong(System.nanoTime());
 
-    LeaderRouter(
-            List<NodeAddress> nodes,
-            NodeConnector connector,
-            RetryingDispatcher dispatcher,
-            int partitions) {
-        this.nodes = nodes;
-        this.connector = connector;
+    LeaderRouter(NodeDiscovery discovery, RetryingDispatcher dispatcher, int partitions) {
+        this.discovery = discovery;
+        this.replies = new long[partitions];
         this.dispatcher = dispatcher;
         this.leaders = new AtomicIntegerArray(partitions);
         this.lastUsed = new AtomicReferenceArray<>(partitions);
@@ -70,17 +59,34 @@ final class LeaderRouter {
         return chosen;
     }
 
+    /**
+     * Chooses the current session if it has a replica and needs no barrier, and else the leader.
+     */
+    NodeSession chooseForRead(RemoteCall<?> call, NodeSession current) {
+        int partition = call.scope % leaders.length();
+        List<Integer> voters = discovery.map().votersOf(partition);
+        boolean isReplica =
+                voters.stream().map(discovery::addressOf).anyMatch(current.node::equals);
+        return voters.isEmpty() || (isReplica && !current.barriers.isBehind(partition))
+                ? current
+                : sessionOf(leaders.get(partition), current);
+    }
+
+    /** Returns true if a majority of a partition's voters is known to be up. */
+    boolean hasQuorum(int partition) {
+        ClusterMap map = discovery.map();
+        List<Integer> voters = map.votersOf(partition);
+        // The node that reported the map may be cut off from nodes that this client can reach.
+        return 2
+                        * voters.stream()
+                                .filter(node -> map.isUp(node) || discovery.addressOf(node) != null)
+                                .count()
+                > voters.size();
+    }
+
     private NodeSession sessionOf(int leader, NodeSession current) {
-        NodeAddress address = leader == UNKNOWN ? current.node : addresses.get(leader);
-        if (address == null) {
-            scheduleDiscovery();
-            return current;
-        }
-        if (address.equals(current.node)) {
-            return current;
-        }
-        if (!sessions.containsKey(address) && connector.unreachable().contains(address)) {
-            scheduleDiscovery();
+        NodeAddress address = discovery.addressOf(leader);
+        if (address == null || address.equals(current.node)) {
             return current;
         }
         NodeSession known = sessions.computeIfAbsent(address, dispatcher::newSession);
@@ -89,37 +95,6 @@ final class LeaderRouter {
             return current;
         }
         return known;
-    }
-
-    /** Looks up the index of each node in the background, at most once every ten seconds. */
-    private void scheduleDiscovery() {
-        long due = nextDiscoveryNanos.get();
-        long now = System.nanoTime();
-        if (now - due >= 0
-                && nextDiscoveryNanos.compareAndSet(due, now + DISCOVERY_INTERVAL_NANOS)) {
-            dispatcher.runInBackground(this::discoverNodes);
-        }
-    }
-
-    private void discoverNodes() {
-        for (NodeAddress node : nodes) {
-            if (!addresses.containsValue(node) || connector.unreachable().contains(node)) {
-                try {
-                    NodeConnector.OpenedConnection opened = connector.open(node);
-                    opened.connection().close();
-                    onNode(node, opened.index());
-                } catch (IOException e) {
-                    // Appends for this node's partitions go through another node.
-                }
-            }
-        }
-    }
-
-    void onNode(NodeAddress address, int index) {
-        if (index != UNKNOWN) {
-            addresses.values().remove(address); // the address may have belonged to another node
-            addresses.put(index, address);
-        }
     }
 
     void onLeader(int keyHash, int leader) {
@@ -139,7 +114,7 @@ final class LeaderRouter {
         if (sessions.remove(session.node, session)) {
             for (int id = 0; id < leaders.length(); id++) {
                 int leader = leaders.get(id);
-                if (session.node.equals(addresses.get(leader))) {
+                if (session.node.equals(discovery.addressOf(leader))) {
                     leaders.compareAndSet(id, leader, UNKNOWN);
                 }
             }

@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * @param user null to skip authentication
  * @param name the client name shown to operators; may be empty
  * @param lastUsed the IP address that last worked, by host name
+ * @param discovers false to use only the listed addresses
+ * @param processes the server process that must answer at each discovered address
  */
 public record NodeConnector(
         @Nullable SSLContext tls,
@@ -34,8 +36,10 @@ public record NodeConnector(
         String password,
         String name,
         UnreachableNodeTracker unreachable,
-        Map<String, InetAddress> lastUsed) {
-    private static final int TIMEOUT_MILLIS = 3_000;
+        Map<String, InetAddress> lastUsed,
+        boolean discovers,
+        Map<NodeAddress, String> processes) {
+    static final int TIMEOUT_MILLIS = 3_000;
 
     /** The TCP keepalive time. Shorter than load balancers' idle timeouts (usually minutes). */
     private static final int KEEP_ALIVE_SECONDS = 30;
@@ -62,13 +66,16 @@ public record NodeConnector(
             @Nullable String user,
             String password,
             String name,
-            List<NodeAddress> nodes) {
+            List<NodeAddress> nodes,
+            boolean discovers) {
         this(
                 tls,
                 user,
                 password,
                 name,
                 new UnreachableNodeTracker(nodes),
+                new ConcurrentHashMap<>(),
+                discovers,
                 new ConcurrentHashMap<>());
     }
 
@@ -132,6 +139,10 @@ public record NodeConnector(
             RespConnection connection = new RespConnection(socket, secured);
             RespValue hello = hello(connection);
             int partitions = partitionsOf(hello);
+            String process = processes.get(node);
+            if (process != null && !ClusterMap.of(connection, tls != null).isReportedBy(process)) {
+                throw new IOException("the node has restarted, or another server has its address");
+            }
             socket.setSoTimeout(0);
             return new OpenedConnection(connection, socket, partitions, indexOf(hello));
         } catch (SSLPeerUnverifiedException e) {

@@ -18,6 +18,7 @@ final class NodeSession {
     private static final long OVERDUE_NANOS = 100_000_000;
 
     final NodeAddress node;
+    final ReadBarriers barriers;
     private final RetryingDispatcher dispatcher;
 
     /** When the last health check started. Timer thread only. */
@@ -42,7 +43,9 @@ final class NodeSession {
     private final int[] pipelineOf; // connection index by partition, while appends are in flight
     private final int[] appendsInFlight; // number of appends by partition
 
-    NodeSession(NodeAddress node, RetryingDispatcher dispatcher, int partitions) {
+    NodeSession(NodeAddress node, RetryingDispatcher dispatcher, long[] replies) {
+        int partitions = replies.length;
+        this.barriers = new ReadBarriers(replies);
         this.node = node;
         this.dispatcher = dispatcher;
         this.pipelineOf = new int[partitions];
@@ -67,6 +70,10 @@ final class NodeSession {
     /** Returns true if the session is usable and has appends in flight for the key's partition. */
     synchronized boolean hasAppendsInFlight(int keyHash) {
         return !isClosed() && !isAbandoned && appendsInFlight[keyHash % appendsInFlight.length] > 0;
+    }
+
+    List<ReadBarriers.Barrier> barriersBefore(RemoteCall<?> call) {
+        return barriers.before(call, dispatcher::hasQuorum);
     }
 
     boolean isClosed() {

@@ -3,8 +3,10 @@ package io.sierra.client.internal.connection;
 import io.sierra.client.internal.Published;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
+import io.sierra.client.resp.RespValue;
 import java.io.IOException;
 import java.net.ProtocolException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -54,6 +56,12 @@ final class PipelinedConnection {
     private int bufferedBytes;
     private @Nullable SentCall firstBuffered;
     private boolean isWriterIdle;
+
+    /**
+     * A call whose barriers are unanswered, and the calls after it, none of which is buffered yet.
+     */
+    private final Queue<SentCall> held = new ArrayDeque<>();
+
     private @Nullable IOException closeReason;
 
     /** Written by the reader thread. */
@@ -63,7 +71,7 @@ final class PipelinedConnection {
     @Published private volatile long lastWriteProgressNanos = System.nanoTime();
 
     /** A call and when it was sent here. The same call may also be on other connections. */
-    private record SentCall(RemoteCall<?> call, long nanos) {}
+    private record SentCall(RemoteCall<?> call, long nanos, List<ReadBarriers.Barrier> barriers) {}
 
     /** When the node last sent data. {@code isReply} is false for the initial handshake. */
     private record LastActivity(long nanos, boolean isReply) {
@@ -90,20 +98,17 @@ final class PipelinedConnection {
      * @param timeoutNanos how long to wait for space in the buffer
      */
     void send(RemoteCall<?> call, long timeoutNanos) {
+        List<ReadBarriers.Barrier> barriers = session.barriersBefore(call);
         IOException ended;
         synchronized (lock) {
             awaitBufferSpace(timeoutNanos);
             ended = closeReason;
             if (ended == null) {
-                SentCall sent = new SentCall(call, System.nanoTime());
+                SentCall sent = new SentCall(call, System.nanoTime(), barriers);
                 inFlight.add(sent);
-                if (bufferedBytes == 0) {
-                    firstBuffered = sent;
-                }
-                add(call.command);
-                if (isWriterIdle) {
-                    isWriterIdle = false;
-                    lock.notifyAll();
+                held.add(sent);
+                if (held.size() == 1) {
+                    release();
                 }
             }
         }
@@ -127,7 +132,29 @@ final class PipelinedConnection {
         }
     }
 
-    private void add(byte[] command) {
+    /**
+     * Buffers calls up to the next barriers. A node would not delay a read that is pipelined after
+     * them.
+     */
+    private void release() {
+        while (!held.isEmpty()) {
+            SentCall next = held.element();
+            if (!next.barriers().isEmpty()) {
+                next.barriers().forEach(barrier -> add(next, barrier.command()));
+                return;
+            }
+            add(held.remove(), next.call().command);
+        }
+    }
+
+    private void add(SentCall sent, byte[] command) {
+        if (bufferedBytes == 0) {
+            firstBuffered = sent;
+        }
+        if (isWriterIdle) {
+            isWriterIdle = false;
+            lock.notifyAll();
+        }
         int needed = bufferedBytes + command.length;
         if (needed > sendBuffer.length) {
             sendBuffer = Arrays.copyOf(sendBuffer, Math.max(needed, 2 * sendBuffer.length));
@@ -237,10 +264,17 @@ final class PipelinedConnection {
                     "protocol error: received a reply without a pending request");
         }
         RemoteCall<?> call = sent.call();
+        String rejection = readBarriers(sent, in);
         String first = call.readLeadingReplies(in);
-        if (in.peek() == '-') {
+        boolean isError = in.peek() == '-';
+        session.barriers.onReply(call);
+        if (rejection != null) {
+            in.skip(); // the reply may be stale
+        } else if (isError) {
             String last = in.error();
-            String rejection = first == null ? withoutAbort(last) : first;
+            rejection = first == null ? withoutAbort(last) : first;
+        }
+        if (rejection != null) {
             if (inFlight.remove(sent)) { // otherwise the connection was closed and the call resent
                 session.onRejected(call, rejection);
             }
@@ -255,6 +289,31 @@ final class PipelinedConnection {
         if (inFlight.remove(sent)) {
             session.onReply(call);
         }
+    }
+
+    /**
+     * Consumes the replies to a call's barriers, and sends the call. Returns a barrier's error or
+     * null.
+     */
+    private @Nullable String readBarriers(SentCall sent, RespReader in) throws IOException {
+        String rejection = null;
+        for (ReadBarriers.Barrier barrier : sent.barriers()) {
+            if (in.read() instanceof RespValue.Failed error) {
+                rejection =
+                        RetryingDispatcher.isRetryable(error.message())
+                                ? error.message()
+                                : rejection;
+            } else {
+                session.barriers.onPassed(barrier);
+            }
+        }
+        if (!sent.barriers().isEmpty()) {
+            synchronized (lock) {
+                add(held.remove(), sent.call().command);
+                release();
+            }
+        }
+        return rejection;
     }
 
     /** Strips the {@code EXECABORT} prefix, exposing the error that aborted the transaction. */

@@ -1,9 +1,14 @@
 package io.sierra.client.internal.connection;
 
 import io.sierra.client.internal.Published;
+import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
+import io.sierra.client.resp.RespValue;
 import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** An encoded command with its reply future and the state of its retries. */
@@ -17,6 +22,16 @@ public final class RemoteCall<T> {
     /** Value of {@link #keyHash} for an idempotent call that is not an append. */
     public static final int IDEMPOTENT = -3;
 
+    /** Value of {@link #scope} for a call that may concern any partition. */
+    public static final int ANY_PARTITION = -1;
+
+    private static final int NO_PARTITION = -2;
+
+    /** The reads that a node answers without asking the leader. */
+    private static final Pattern READS =
+            Pattern.compile(
+                    "E(GET|P?SCAN|STREAMS|COUNT|FEED|LATERS)|X(LEN|READ|(REV)?RANGE|INFO)|DBSIZE|EXISTS|GET|TYPE|TTL|SCAN|KEYS");
+
     /** Decodes a successful reply. */
     @FunctionalInterface
     public interface Decoder<T> {
@@ -27,6 +42,12 @@ public final class RemoteCall<T> {
 
     /** The hash of an append's partition key, or one of the negative constants. */
     final int keyHash;
+
+    /** The key hash or id of the partition that the call concerns. Set before the call starts. */
+    int scope;
+
+    /** True if the call must see everything that earlier replies have shown. */
+    boolean needsBarriers;
 
     final long startedNanos = System.nanoTime();
     final CompletableFuture<T> result = new CompletableFuture<>();
@@ -67,7 +88,26 @@ public final class RemoteCall<T> {
         this.command = command;
         this.keyHash = keyHash;
         this.repliesBefore = repliesBefore;
+        this.scope = keyHash >= 0 ? keyHash : NO_PARTITION;
         this.decoder = decoder;
+    }
+
+    /** Returns a read of the partition with this key hash or id, or of {@link #ANY_PARTITION}. */
+    public static <T> RemoteCall<T> read(List<Object> words, int scope, Decoder<T> decoder) {
+        RemoteCall<T> call = new RemoteCall<>(RespConnection.encode(words), READ, decoder);
+        call.scope = scope;
+        call.needsBarriers = READS.matcher(words.get(0).toString()).matches();
+        return call;
+    }
+
+    /** Returns the call for a command of the application. */
+    public static RemoteCall<RespValue> raw(List<Object> words, int keyHash) {
+        RemoteCall<RespValue> call =
+                new RemoteCall<>(RespConnection.encode(words), keyHash, RespReader::read);
+        String name = words.get(0).toString().toUpperCase(Locale.ROOT);
+        call.scope = name.equals("PING") || name.equals("INFO") ? NO_PARTITION : ANY_PARTITION;
+        call.needsBarriers = READS.matcher(name).matches();
+        return call;
     }
 
     boolean isAppend() {

@@ -69,6 +69,7 @@ public final class RetryingDispatcher implements AutoCloseable {
 
     private final List<NodeAddress> nodes;
     private final NodeConnector connector;
+    private final NodeDiscovery discovery;
     private final ExceptionFactory exceptions;
     private final long timeoutNanos;
     private final ScheduledExecutorService timer;
@@ -92,11 +93,9 @@ public final class RetryingDispatcher implements AutoCloseable {
      * An immutable snapshot of where calls are sent.
      *
      * @param partitions the store's partition count; 0 before the first connection
-     * @param nodeIndex the position of the current session's node in {@code nodes}
      * @param current the session for all calls that are not routed to a leader
      */
-    private record Route(
-            int partitions, LeaderRouter leaders, int nodeIndex, NodeSession current) {}
+    private record Route(int partitions, LeaderRouter leaders, NodeSession current) {}
 
     /**
      * Creates the dispatcher of one client.
@@ -113,12 +112,13 @@ public final class RetryingDispatcher implements AutoCloseable {
         this.exceptions = exceptions;
         this.nodes = List.copyOf(nodes);
         this.connector = connector;
+        this.discovery = new NodeDiscovery(this.nodes, connector, this);
         this.timeoutNanos = timeout.toNanos();
         this.timer =
                 Executors.newSingleThreadScheduledExecutor(daemonThreads("sierra-client-timer"));
         this.backgroundExecutor =
                 Executors.newCachedThreadPool(daemonThreads("sierra-client-helper"));
-        this.route = newRoute(partitions, /* nodeIndex= */ 0);
+        this.route = newRoute(partitions, nodes.get(0));
         var unused =
                 timer.scheduleWithFixedDelay(
                         this::checkSessions, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
@@ -132,21 +132,32 @@ public final class RetryingDispatcher implements AutoCloseable {
         };
     }
 
-    private Route newRoute(int partitions, int nodeIndex) {
-        return new Route(
-                partitions,
-                new LeaderRouter(nodes, connector, this, Math.max(1, partitions)),
-                nodeIndex,
-                newSession(nodes.get(nodeIndex), partitions));
+    private Route newRoute(int partitions, NodeAddress node) {
+        LeaderRouter leaders = new LeaderRouter(discovery, this, Math.max(1, partitions));
+        return new Route(partitions, leaders, newSession(node, leaders));
+    }
+
+    /** Returns the listed addresses, followed by those of the discovered nodes. */
+    public List<NodeAddress> addresses() {
+        return discovery.addresses();
+    }
+
+    /** Records which node has answered at an address; -1 for a single server. */
+    public void onConnected(NodeAddress node, int index) {
+        discovery.onConnected(node, index);
+    }
+
+    boolean hasQuorum(int partition) {
+        return route.leaders().hasQuorum(partition);
     }
 
     /** Creates a session, which connects on first use. */
     NodeSession newSession(NodeAddress node) {
-        return newSession(node, route.partitions());
+        return newSession(node, route.leaders());
     }
 
-    private NodeSession newSession(NodeAddress node, int partitions) {
-        NodeSession session = new NodeSession(node, this, Math.max(1, partitions));
+    private NodeSession newSession(NodeAddress node, LeaderRouter leaders) {
+        NodeSession session = new NodeSession(node, this, leaders.replies);
         sessions.add(session);
         if (isClosed()) { // a concurrent close() may have missed the new session
             session.close(new IOException(CLOSED));
@@ -191,7 +202,7 @@ public final class RetryingDispatcher implements AutoCloseable {
     private void onPartitions(int count) {
         try {
             if (!hasConnected()) {
-                route = newRoute(count, route.nodeIndex());
+                route = newRoute(count, route.current().node);
             }
         } finally {
             connected.complete(null);
@@ -227,31 +238,26 @@ public final class RetryingDispatcher implements AutoCloseable {
      * @param decoder must accept the reply to either form
      */
     public <T> CompletableFuture<T> startScan(
-            List<Object> scan, List<Object> fields, RemoteCall.Decoder<T> decoder) {
+            List<Object> scan, List<Object> fields, int scope, RemoteCall.Decoder<T> decoder) {
         NodeSession session = route.current();
         if (session.lacksFields.isDone()) {
-            return startRead(scan, decoder);
+            return start(RemoteCall.read(scan, scope, decoder));
         }
         List<Object> withFields = new ArrayList<>(scan);
         withFields.addAll(fields);
-        return startRead(withFields, decoder)
+        return start(RemoteCall.read(withFields, scope, decoder))
                 .exceptionallyCompose(failure -> {
                     if (!(failure instanceof RefusedException refused
                             && refused.code().equals("INVALIDARG"))) {
                         return CompletableFuture.failedFuture(failure);
                     }
-                    RemoteCall<T> plain =
-                            new RemoteCall<>(RespConnection.encode(scan), RemoteCall.READ, decoder);
+                    RemoteCall<T> plain = RemoteCall.read(scan, scope, decoder);
                     send(plain, /* bufferWaitNanos= */ 0); // on an I/O thread, which must not wait
                     return plain.result.thenApply(page -> {
                         session.lacksFields.complete(null); // no other argument was at fault
                         return page;
                     });
                 });
-    }
-
-    private <T> CompletableFuture<T> startRead(List<Object> words, RemoteCall.Decoder<T> decoder) {
-        return start(new RemoteCall<>(RespConnection.encode(words), RemoteCall.READ, decoder));
     }
 
     /** Sends a call and waits for its reply. */
@@ -288,7 +294,9 @@ public final class RetryingDispatcher implements AutoCloseable {
             NodeSession chosen =
                     call.isAppend()
                             ? now.leaders().choose(call.keyHash, now.current())
-                            : now.current();
+                            : call.scope >= 0
+                                    ? now.leaders().chooseForRead(call, now.current())
+                                    : now.current();
             chosen.send(call, bufferWaitNanos);
         }
     }
@@ -310,13 +318,19 @@ public final class RetryingDispatcher implements AutoCloseable {
     }
 
     RespConnection open(NodeAddress node) throws IOException {
-        OpenedConnection opened = connector.open(node);
+        OpenedConnection opened;
+        try {
+            opened = connector.open(node);
+        } catch (IOException e) {
+            discovery.onFailed(node);
+            throw e;
+        }
         connectionEpoch.incrementAndGet();
         if (!hasConnected()) {
             runOnTimer(() -> onPartitions(opened.partitions()));
             connected.join(); // the partition count must be known before any call completes
         }
-        route.leaders().onNode(node, opened.index());
+        onConnected(node, opened.index());
         return opened.connection();
     }
 
@@ -471,6 +485,7 @@ public final class RetryingDispatcher implements AutoCloseable {
     void onEnd(NodeSession session, IOException reason) {
         if (!isClosed()) {
             connectionEpoch.incrementAndGet();
+            discovery.refreshSoon();
         }
         route.leaders().forget(session);
         runOnTimer(() -> {
@@ -488,23 +503,20 @@ public final class RetryingDispatcher implements AutoCloseable {
 
     /** Routes new calls to the next node. Calls in flight may still get their replies. */
     private void failOver(NodeSession session) {
-        replace(session, (route.nodeIndex() + 1) % nodes.size());
+        List<NodeAddress> all = addresses();
+        replace(session, all.get((all.indexOf(session.node) + 1) % all.size()));
     }
 
     /** Replaces the current session, unless {@code session} has already been replaced. */
-    private void replace(NodeSession session, int nodeIndex) {
+    private void replace(NodeSession session, NodeAddress node) {
         Route before = route;
         if (session == before.current()) {
-            route =
-                    new Route(
-                            before.partitions(),
-                            before.leaders(),
-                            nodeIndex,
-                            newSession(nodes.get(nodeIndex)));
+            route = new Route(before.partitions(), before.leaders(), newSession(node));
         }
     }
 
     private void checkSessions() {
+        discovery.onTick(route.current().node);
         for (NodeSession session : sessions) {
             session.expire();
             session.resendBlockedAppends();
@@ -537,6 +549,7 @@ public final class RetryingDispatcher implements AutoCloseable {
             connector.open(session.node, HEALTH_CHECK_TIMEOUT_MILLIS).connection().close();
             runOnTimer(() -> resendIfSilent(session));
         } catch (IOException e) {
+            discovery.onFailed(session.node);
             session.close(new IOException("connection health check failed: " + e.getMessage(), e));
             onEnd(session, e);
         }
@@ -550,7 +563,7 @@ public final class RetryingDispatcher implements AutoCloseable {
                     "connections to {0} are not responding; reconnecting",
                     session.node);
             route.leaders().stopUsing(session);
-            replace(session, route.nodeIndex());
+            replace(session, route.current().node);
             session.takeResendable().forEach(call -> send(call, /* bufferWaitNanos= */ 0));
         }
     }

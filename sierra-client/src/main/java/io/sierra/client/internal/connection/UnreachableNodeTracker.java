@@ -4,6 +4,7 @@ import io.sierra.client.internal.Published;
 import io.sierra.client.internal.connection.NodeConnector.LoginRejectedException;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,13 +19,16 @@ import org.jspecify.annotations.Nullable;
 public final class UnreachableNodeTracker {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
 
-    private final int nodes;
+    private final Set<NodeAddress> nodes;
+
+    /** The discovered nodes whose last connection attempt succeeded. Guarded by this. */
+    private final Set<NodeAddress> reachable = new HashSet<>();
 
     /** The last connection error of each unreachable node. Replaced by {@link #update}. */
     @Published private volatile Map<NodeAddress, IOException> reasons = Map.of();
 
     UnreachableNodeTracker(List<NodeAddress> nodes) {
-        this.nodes = Set.copyOf(nodes).size();
+        this.nodes = Set.copyOf(nodes);
     }
 
     void onFailed(NodeAddress node, IOException reason) {
@@ -37,11 +41,17 @@ public final class UnreachableNodeTracker {
 
     /** Records an attempt. Synchronized, because each connecting thread must see its own update. */
     private synchronized void update(NodeAddress node, @Nullable IOException reason) {
-        boolean wasStoreLost = reasons.size() == nodes;
+        boolean wasStoreLost = reasons.size() == nodes.size() && reachable.isEmpty();
         Map<NodeAddress, IOException> next = new LinkedHashMap<>(reasons);
-        next.compute(node, (same, before) -> reason);
+        if (nodes.contains(node)) {
+            next.compute(node, (same, before) -> reason);
+        } else if (reason == null) {
+            reachable.add(node);
+        } else {
+            reachable.remove(node);
+        }
         reasons = next;
-        boolean isStoreLost = next.size() == nodes;
+        boolean isStoreLost = next.size() == nodes.size() && reachable.isEmpty();
         if (isStoreLost && !wasStoreLost) {
             LOG.log(Level.WARNING, "no node is reachable: {0}", this);
         } else if (wasStoreLost && !isStoreLost) {
@@ -49,14 +59,10 @@ public final class UnreachableNodeTracker {
         }
     }
 
-    boolean contains(NodeAddress node) {
-        return reasons.containsKey(node);
-    }
-
     /** Returns true if every node rejected the login, so that retrying is pointless. */
     public boolean isLoginRejected() {
         Map<NodeAddress, IOException> known = reasons;
-        return known.size() == nodes
+        return known.size() == nodes.size()
                 && known.values().stream().allMatch(LoginRejectedException.class::isInstance);
     }
 

@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -76,12 +75,12 @@ final class GroupConsumer {
 
     /** Consumes until closed, then tries each node once more to report the last outcome. */
     void run() {
-        List<NodeAddress> nodes = context.nodes();
-        int node = ThreadLocalRandom.current().nextInt(nodes.size());
-        int finalAttempts = nodes.size();
-        while (!isClosed() || (unreported != null && finalAttempts-- > 0)) {
-            node = (node + 1) % nodes.size();
-            consumeFrom(nodes.get(node));
+        int node = context.firstNode();
+        int finalAttempts = 0;
+        while (!isClosed()
+                || (unreported != null
+                        && finalAttempts++ < context.dispatcher().addresses().size())) {
+            consumeFrom(context.node(++node));
             try {
                 var unused = closing.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {

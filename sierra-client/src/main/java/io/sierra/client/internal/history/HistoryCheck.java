@@ -161,7 +161,7 @@ public record HistoryCheck(RetryingDispatcher dispatcher, String consumer, Strin
         for (List<Object> command : fullCheck(log, checkpoint)) {
             replies =
                     replies.thenCompose(earlier ->
-                            send(command)
+                            send(log, command)
                                     .thenApply(reply -> {
                                         earlier.add(reply);
                                         return earlier;
@@ -177,11 +177,9 @@ public record HistoryCheck(RetryingDispatcher dispatcher, String consumer, Strin
     }
 
     /** Sends a command. A refusal, such as a missing permission, counts as its reply. */
-    public CompletableFuture<RespValue> send(List<Object> command) {
+    public CompletableFuture<RespValue> send(ScanTarget log, List<Object> command) {
         return dispatcher
-                .start(
-                        new RemoteCall<>(
-                                RespConnection.encode(command), RemoteCall.READ, RespReader::read))
+                .start(RemoteCall.read(command, log.scope(), RespReader::read))
                 .exceptionally(failure -> {
                     if (failure instanceof RefusedException refusal) {
                         return new RespValue.Failed(String.valueOf(refusal.getMessage()));

@@ -4,7 +4,6 @@ import io.sierra.client.Appended;
 import io.sierra.client.IdConflictException;
 import io.sierra.client.internal.connection.RemoteCall;
 import io.sierra.client.internal.connection.RetryingDispatcher;
-import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
@@ -46,7 +45,12 @@ public final class EventLookup {
 
     /** Returns the event with this id, if the node has it. */
     public Optional<StoredEvent> find(UUID id) {
-        return dispatcher.await(findAsync(id));
+        return find(id, RemoteCall.ANY_PARTITION);
+    }
+
+    /** Like {@link #find(UUID)}, given the hash of the event's partition key. */
+    public Optional<StoredEvent> find(UUID id, int keyHash) {
+        return dispatcher.await(findAsync(id, keyHash));
     }
 
     /** Returns the last version assigned in a stream according to its leader, or -1. */
@@ -58,21 +62,19 @@ public final class EventLookup {
         List<Object> command =
                 List.of("ESVER", stream, "PARTITION_KEY", AppendRequest.keyOf(stream));
         return dispatcher.start(
-                new RemoteCall<>(
-                        RespConnection.encode(command), RemoteCall.READ, EventLookup::readVersion));
+                RemoteCall.read(
+                        command, AppendRequest.keyOf(stream).hash(), EventLookup::readVersion));
     }
 
     /** Returns true if the node has an event at this version, even an erased event. */
     public boolean hasVersion(String stream, long version) {
-        String at = Long.toString(version);
-        return scanFindsEvents(
-                ScanTarget.ofStream(stream, AppendRequest.keyOf(stream)).scan(at, at));
+
+        return scanFindsEvents(ScanTarget.ofStream(stream, AppendRequest.keyOf(stream)), version);
     }
 
-    private boolean scanFindsEvents(List<Object> scan) {
-        return dispatcher.call(
-                new RemoteCall<>(
-                        RespConnection.encode(scan), RemoteCall.READ, EventLookup::readHasEvents));
+    private boolean scanFindsEvents(ScanTarget log, long number) {
+        List<Object> scan = log.scan(Long.toString(number), Long.toString(number));
+        return dispatcher.call(RemoteCall.read(scan, log.scope(), EventLookup::readHasEvents));
     }
 
     private static boolean readHasEvents(RespReader in) throws IOException {
@@ -104,12 +106,7 @@ public final class EventLookup {
                 words.addAll(names);
             }
             words.addAll(List.of("PREVIEW", 0));
-            Page page =
-                    dispatcher.call(
-                            new RemoteCall<>(
-                                    RespConnection.encode(words),
-                                    RemoteCall.READ,
-                                    EventLookup::readPage));
+            Page page = dispatcher.call(RemoteCall.read(words, partition, EventLookup::readPage));
             for (StoredEvent event : page.events()) {
                 if (!visitor.test(event)) {
                     return event.sequence();
@@ -135,11 +132,7 @@ public final class EventLookup {
             words.addAll(List.of("COUNT", count));
             Page page =
                     dispatcher
-                            .start(
-                                    new RemoteCall<>(
-                                            RespConnection.encode(words),
-                                            RemoteCall.READ,
-                                            EventLookup::readPage))
+                            .start(RemoteCall.read(words, partition, EventLookup::readPage))
                             .get(timeoutMillis, TimeUnit.MILLISECONDS);
             long version = 0;
             for (StoredEvent tombstone : page.events()) {
@@ -183,8 +176,10 @@ public final class EventLookup {
 
     /** Returns the sequence after a partition's last event, up to which the node can then read. */
     public long end(int partition) {
-        byte[] command = RespConnection.encode(List.of("EPSEQ", partition));
-        return dispatcher.call(new RemoteCall<>(command, RemoteCall.READ, EventLookup::readVersion))
+
+        return dispatcher.call(
+                        RemoteCall.read(
+                                List.of("EPSEQ", partition), partition, EventLookup::readVersion))
                 + 1;
     }
 
@@ -195,9 +190,9 @@ public final class EventLookup {
 
     /** Returns true if the event that was stored at this sequence has expired. */
     public boolean hasExpired(String stream, int partition, long sequence) {
-        String at = Long.toString(sequence);
+
         return end(partition) > sequence
-                && !scanFindsEvents(ScanTarget.ofPartition(partition).scan(at, at))
+                && !scanFindsEvents(ScanTarget.ofPartition(partition), sequence)
                 && generation(stream).expiryEnabled();
     }
 
@@ -209,12 +204,9 @@ public final class EventLookup {
         return -1;
     }
 
-    private CompletableFuture<Optional<StoredEvent>> findAsync(UUID id) {
+    private CompletableFuture<Optional<StoredEvent>> findAsync(UUID id, int scope) {
         return dispatcher.start(
-                new RemoteCall<>(
-                        RespConnection.encode(List.of("EGET", id)),
-                        RemoteCall.READ,
-                        EventLookup::readEvent));
+                RemoteCall.read(List.of("EGET", id), scope, EventLookup::readEvent));
     }
 
     private static Optional<StoredEvent> readEvent(RespReader in) throws IOException {
@@ -229,7 +221,8 @@ public final class EventLookup {
     public CompletableFuture<Boolean> whenVisible(Appended appended) {
         UUID id = appended.ids().get(appended.ids().size() - 1);
         long since = System.nanoTime();
-        return findAsync(id)
+        int scope = appended.partition();
+        return findAsync(id, scope)
                 .thenCompose(event ->
                         event.isPresent()
                                 ? CompletableFuture.completedFuture(true)
@@ -239,6 +232,7 @@ public final class EventLookup {
                                                         ? CompletableFuture.completedFuture(true)
                                                         : whenVisible(
                                                                 id,
+                                                                scope,
                                                                 since,
                                                                 dispatcher.timeoutNanos(),
                                                                 1)));
@@ -252,8 +246,8 @@ public final class EventLookup {
     }
 
     private CompletableFuture<Boolean> whenVisible(
-            UUID id, long since, long timeoutNanos, long pauseMillis) {
-        return findAsync(id)
+            UUID id, int scope, long since, long timeoutNanos, long pauseMillis) {
+        return findAsync(id, scope)
                 .thenCompose(event -> {
                     if (event.isPresent()) {
                         return CompletableFuture.completedFuture(true);
@@ -268,7 +262,8 @@ public final class EventLookup {
                                     () -> true,
                                     CompletableFuture.delayedExecutor(
                                             pauseMillis, TimeUnit.MILLISECONDS))
-                            .thenCompose(elapsed -> whenVisible(id, since, timeoutNanos, longer));
+                            .thenCompose(
+                                    elapsed -> whenVisible(id, scope, since, timeoutNanos, longer));
                 });
     }
 
@@ -318,7 +313,9 @@ public final class EventLookup {
     /** Waits for an event, but only briefly, because the user may lack permission to read it. */
     private void awaitBriefly(UUID id) {
         try {
-            var unused = whenVisible(id, System.nanoTime(), LAG_NANOS, 1).join();
+            var unused =
+                    whenVisible(id, RemoteCall.ANY_PARTITION, System.nanoTime(), LAG_NANOS, 1)
+                            .join();
         } catch (CompletionException e) {
             // The caller then reports a conflict.
         }

@@ -39,6 +39,11 @@ public record ScanTarget(@Nullable String stream, @Nullable PartitionKey key, in
                 /* stream= */ null, AppendRequest.keyOf("{" + tag + "}"), /* partition= */ -1);
     }
 
+    /** Returns the key hash or partition id by which reads are routed. */
+    public int scope() {
+        return partitionIn(PartitionKey::hash);
+    }
+
     public boolean isStream() {
         return stream != null;
     }

@@ -3,7 +3,6 @@ package io.sierra.client.internal.request;
 import io.sierra.client.RefusedException;
 import io.sierra.client.internal.connection.RemoteCall;
 import io.sierra.client.internal.connection.RetryingDispatcher;
-import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.PartitionKey;
@@ -28,9 +27,9 @@ public record StreamGeneration(long startVersion, long firstRetained, boolean ex
     /** Fetches the generation from the stream's leader. */
     public static CompletableFuture<StreamGeneration> of(
             RetryingDispatcher dispatcher, String stream, PartitionKey key) {
-        byte[] command = RespConnection.encode(List.of("ESLIFE", stream, "PARTITION_KEY", key));
+        List<Object> command = List.of("ESLIFE", stream, "PARTITION_KEY", key);
         return dispatcher
-                .start(new RemoteCall<>(command, RemoteCall.READ, StreamGeneration::read))
+                .start(RemoteCall.read(command, key.hash(), StreamGeneration::read))
                 .exceptionallyCompose(failure ->
                         isOfOlderServer(failure)
                                 ? CompletableFuture.completedFuture(UNTRIMMED)

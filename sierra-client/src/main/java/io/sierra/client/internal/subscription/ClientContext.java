@@ -7,7 +7,6 @@ import io.sierra.client.internal.connection.NodeAddress;
 import io.sierra.client.internal.connection.NodeConnector;
 import io.sierra.client.internal.connection.RemoteCall;
 import io.sierra.client.internal.connection.RetryingDispatcher;
-import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import java.io.IOException;
@@ -27,7 +26,6 @@ import java.util.concurrent.ThreadLocalRandom;
  * @param recentEnds the end positions for the lag metrics
  */
 public record ClientContext(
-        List<NodeAddress> nodes,
         NodeConnector connector,
         RetryingDispatcher dispatcher,
         Set<SubscriptionTask> subscriptions,
@@ -37,12 +35,13 @@ public record ClientContext(
         return dispatcher.exceptions();
     }
 
-    int firstNode() {
-        return ThreadLocalRandom.current().nextInt(nodes.size());
+    public int firstNode() {
+        return ThreadLocalRandom.current().nextInt(dispatcher.addresses().size());
     }
 
-    NodeAddress node(int index) {
-        return nodes.get(index % nodes.size());
+    public NodeAddress node(int index) {
+        List<NodeAddress> nodes = dispatcher.addresses();
+        return nodes.get(Math.floorMod(index, nodes.size()));
     }
 
     /** Asks the leaders of all partitions for the positions after their last events. */
@@ -55,9 +54,9 @@ public record ClientContext(
         for (int partition = 0; partition < partitions; partition++) {
             ends.add(
                     dispatcher.start(
-                            new RemoteCall<>(
-                                    RespConnection.encode(List.of("EPSEQ", partition)),
-                                    RemoteCall.READ,
+                            RemoteCall.read(
+                                    List.of("EPSEQ", partition),
+                                    partition,
                                     ClientContext::readEnd)));
         }
         return CompletableFuture.allOf(ends.toArray(CompletableFuture[]::new))

@@ -315,7 +315,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
                         passed,
                         log -> {
                             if (!needsAll) {
-                                unavailable.put(log.partition(), history.send(log.last()));
+                                unavailable.put(log.partition(), history.send(log, log.last()));
                             }
                         });
         verified.forEach(cursor::skipTo);
@@ -331,7 +331,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
         }
         unavailable.replaceAll((partition, probe) ->
                 probe.isCompletedExceptionally()
-                        ? history.send(cursor.logOf(partition).last())
+                        ? history.send(cursor.logOf(partition), cursor.logOf(partition).last())
                         : probe);
         return unavailable
                 .values()

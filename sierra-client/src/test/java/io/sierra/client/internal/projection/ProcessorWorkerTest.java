@@ -176,7 +176,8 @@ class ProcessorWorkerTest {
     private static RetryingDispatcher unusedDispatcher() {
         List<NodeAddress> nodes = List.of(NodeAddress.parse("unused.invalid"));
         NodeConnector connector =
-                new NodeConnector(/* tls= */ null, /* user= */ null, "", "", nodes);
+                new NodeConnector(
+                        /* tls= */ null, /* user= */ null, "", "", nodes, /* discovers= */ false);
         return new RetryingDispatcher(
                 nodes,
                 connector,

@@ -9,6 +9,7 @@ import java.util.List;
  *
  * @param endSequence exclusive; includes events that are not known to be committed
  * @param voters the last configuration in the log
+ * @param electionEnd the log end that a candidate needs for this node's vote (rule M7)
  */
 public record LogReport(
         Member member,
@@ -16,4 +17,5 @@ public record LogReport(
         long promised,
         long commitIndex,
         long endSequence,
-        List<Member> voters) {}
+        List<Member> voters,
+        LogPoint electionEnd) {}

@@ -3,6 +3,7 @@ package io.sierra.server.commands.feed;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.internal.FeedToken;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.internal.PartitionScan;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -99,6 +100,9 @@ final class FeedMerger {
     private PriorityQueue<PartitionCursor> open(FeedToken start, long[] ends) throws IOException {
         long[] next = start.next();
         int[] active = IntStream.range(0, next.length).filter(id -> next[id] < ends[id]).toArray();
+        reader.prefetch(
+                IntStream.of(active).mapToObj(id -> PartitionScan.of(id, next[id], ends[id])),
+                limit.dividedBy(1).events());
         PriorityQueue<PartitionCursor> heads = new PriorityQueue<>(BY_TIME);
         for (int id : active) {
             PageLimit share = limit.dividedBy(active.length);

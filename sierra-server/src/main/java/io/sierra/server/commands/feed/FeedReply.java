@@ -66,7 +66,7 @@ abstract class FeedReply extends PollReply implements RepeatedRead {
     public final Outcome attempt(EventReader reader, boolean mayWait, Runnable resume)
             throws IOException {
         try {
-            return read(reader, mayWait, resume);
+            return read(reader.batching(), mayWait, resume);
         } catch (RefusedException e) {
             error = e.text();
             return Outcome.DONE;

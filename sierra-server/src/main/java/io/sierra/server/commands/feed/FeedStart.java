@@ -12,6 +12,7 @@ import io.sierra.server.connection.RefusedException;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.PartitionScan;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -75,6 +76,7 @@ final class FeedStart {
         if (ahead.length > 0) {
             return catchUp(ahead, reader, mayWait, resume);
         }
+        prefetchHashes(reader, unresolved().filter(this::needsVerification));
         for (; resolved < token.partitionCount(); resolved++) {
             verifyHash(reader, resolved);
         }
@@ -124,9 +126,27 @@ final class FeedStart {
         return all;
     }
 
+    private IntStream unresolved() {
+        return IntStream.range(resolved, token.partitionCount());
+    }
+
+    private void prefetchHashes(EventReader reader, IntStream partitionIds) throws IOException {
+        long[] next = token.next();
+        reader.prefetch(
+                partitionIds
+                        .filter(id -> next[id] > 0)
+                        .mapToObj(id -> PartitionScan.of(id, next[id] - 1, next[id])),
+                /* events= */ 0);
+    }
+
+    private boolean needsVerification(int partitionId) {
+        return token.hashes()[partitionId] != EventHash.UNKNOWN
+                && !session.isVerified(token, partitionId);
+    }
+
     private void verifyHash(EventReader reader, int partitionId) throws IOException {
         int expected = token.hashes()[partitionId];
-        if (expected == EventHash.UNKNOWN || session.isVerified(token, partitionId)) {
+        if (!needsVerification(partitionId)) {
             return;
         }
         long position = token.next()[partitionId];
@@ -140,29 +160,45 @@ final class FeedStart {
 
     /** Sets the positions of a new token; returns false if a search is unfinished. */
     private boolean locate(EventReader reader) throws IOException {
+        long[] ends = reader.watermarks(node.partitioning());
+        if (searchFrom == 0 && arguments.from() instanceof Start.AtTime(long millis)) {
+            reader.prefetch(
+                    unresolved()
+                            .mapToObj(id -> new PartitionScan(id, searchRange(millis), ends[id])),
+                    /* events= */ 0);
+        }
         for (; resolved < token.partitionCount(); resolved++) {
             long position =
                     switch (arguments.from()) {
                         case Start.At(long sequence) -> sequence;
-                        case Start.Latest _ -> reader.watermark(resolved);
-                        case Start.AtTime(long millis) -> searchStep(reader, millis);
+                        case Start.Latest _ -> ends[resolved];
+                        case Start.AtTime(long millis) ->
+                                searchStep(reader, searchRange(millis), ends[resolved]);
                     };
             if (position == ScanRange.NO_MORE) {
                 return false;
             }
-            token.hashes()[resolved] = EventHeader.hashBefore(reader, resolved, position);
+
             token.next()[resolved] = position;
             searchFrom = 0;
+        }
+        prefetchHashes(reader, IntStream.range(0, ends.length));
+        for (int id = 0; id < ends.length; id++) {
+            token.hashes()[id] = EventHeader.hashBefore(reader, id, token.next()[id]);
         }
         return true;
     }
 
+    private ScanRange searchRange(long millis) {
+        return new ScanRange(
+                searchFrom,
+                Long.MAX_VALUE,
+                /* isBackwards= */ false,
+                new EventSelection(millis, Long.MAX_VALUE, List.of()));
+    }
+
     /** Returns the first sequence at or after a time, or {@code NO_MORE} to continue later. */
-    private long searchStep(EventReader reader, long millis) throws IOException {
-        long end = reader.watermark(resolved);
-        EventSelection since = new EventSelection(millis, Long.MAX_VALUE, List.of());
-        ScanRange range =
-                new ScanRange(searchFrom, Long.MAX_VALUE, /* isBackwards= */ false, since);
+    private long searchStep(EventReader reader, ScanRange range, long end) throws IOException {
         long[] found = {ScanRange.NO_MORE};
         EventVisitor visitor =
                 event -> {

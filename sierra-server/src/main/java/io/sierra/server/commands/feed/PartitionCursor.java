@@ -111,7 +111,9 @@ final class PartitionCursor {
                             partitionId,
                             unread,
                             end - 1,
-                            Math.clamp(count, MIN_BATCH, MAX_BATCH),
+                            reader.isPrefetched(partitionId, unread)
+                                    ? 1
+                                    : Math.clamp(count, MIN_BATCH, MAX_BATCH),
                             end,
                             this::add);
             if (!hasMore || unread == batchEnd) {

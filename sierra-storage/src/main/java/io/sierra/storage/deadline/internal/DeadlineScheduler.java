@@ -124,6 +124,13 @@ public final class DeadlineScheduler {
         }
     }
 
+    /** Discards the table of a partition whose log was removed. */
+    public void forget(int partitionId) {
+        if (clock != null) {
+            partition(partitionId).forget();
+        }
+    }
+
     public boolean isEnabled() {
         return isEnabled;
     }

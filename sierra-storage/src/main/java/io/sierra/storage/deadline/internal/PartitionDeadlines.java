@@ -85,6 +85,13 @@ final class PartitionDeadlines {
         return true;
     }
 
+    void forget() {
+        rebuild();
+        loading = null;
+        savedEnd = 0;
+        batch.clear();
+    }
+
     /** Discards the table, so that it is rebuilt with the deadlines that it has dropped. */
     void rebuild() {
         table = null;

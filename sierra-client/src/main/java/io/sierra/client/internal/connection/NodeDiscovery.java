@@ -1,0 +1,161 @@
+package io.sierra.client.internal.connection;
+
+import io.sierra.client.internal.Published;
+import io.sierra.client.resp.RespConnection;
+import io.sierra.client.resp.RespValue;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the nodes of a cluster in the background. An advertised address is used only after a
+ * connection to it has succeeded, so no call waits for an address that is unreachable from here.
+ * Thread-safe.
+ */
+final class NodeDiscovery {
+    private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long MIN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final List<NodeAddress> listed;
+    private final NodeConnector connector;
+    private final RetryingDispatcher dispatcher;
+
+    // The addresses that have worked, by node index.
+    private final Map<Integer, NodeAddress> configured = new ConcurrentHashMap<>();
+    private final Map<Integer, NodeAddress> advertised = new ConcurrentHashMap<>();
+
+    /** The time from the last refresh to the next, which doubles while no connection fails. */
+    private final AtomicLong intervalNanos = new AtomicLong();
+
+    private final AtomicBoolean isRefreshing = new AtomicBoolean();
+
+    /** Timer thread only. */
+    private long refreshedNanos = System.nanoTime() - MIN_INTERVAL_NANOS;
+
+    @Published private volatile ClusterMap map = ClusterMap.NONE;
+
+    NodeDiscovery(
+            List<NodeAddress> listed, NodeConnector connector, RetryingDispatcher dispatcher) {
+        this.listed = listed;
+        this.connector = connector;
+        this.dispatcher = dispatcher;
+    }
+
+    ClusterMap map() {
+        return map;
+    }
+
+    /** Returns the listed addresses, followed by the discovered addresses. */
+    List<NodeAddress> addresses() {
+        return Stream.concat(listed.stream(), advertised.values().stream()).toList();
+    }
+
+    /** Returns a node's address, preferring a listed one; null if none is known to work. */
+    @Nullable NodeAddress addressOf(int index) {
+        NodeAddress address = configured.get(index);
+        return address != null ? address : advertised.get(index);
+    }
+
+    void onConnected(NodeAddress address, int index) {
+        Map<Integer, NodeAddress> known = listed.contains(address) ? configured : advertised;
+        if (index >= 0 && !address.equals(known.get(index))) {
+            known.values().remove(address); // the address may have belonged to another node
+            known.put(index, address);
+            intervalNanos.compareAndSet(0, MIN_INTERVAL_NANOS);
+        }
+    }
+
+    /** Stops routing to an address until a connection to it succeeds again. */
+    void onFailed(NodeAddress address) {
+        if (configured.values().remove(address) || advertised.values().remove(address)) {
+            refreshSoon();
+        }
+    }
+
+    void refreshSoon() {
+        intervalNanos.accumulateAndGet(MIN_INTERVAL_NANOS, Math::min);
+    }
+
+    /** Starts a refresh if one is due, which it never is for a single server. Timer thread only. */
+    void onTick(NodeAddress current) {
+        long interval = intervalNanos.get();
+        if (interval > 0
+                && System.nanoTime() - refreshedNanos >= interval
+                && isRefreshing.compareAndSet(false, true)) {
+            refreshedNanos = System.nanoTime();
+            intervalNanos.compareAndSet(interval, Math.min(2 * interval, INTERVAL_NANOS));
+            dispatcher.runInBackground(() -> {
+                try {
+                    refresh(current);
+                } finally {
+                    isRefreshing.set(false);
+                }
+            });
+        }
+    }
+
+    private void refresh(NodeAddress current) {
+        listed.stream().filter(address -> !configured.containsValue(address)).forEach(this::probe);
+        if (!connector.discovers()
+                || Stream.concat(Stream.of(current), addresses().stream())
+                        .noneMatch(this::fetchMap)) {
+            return;
+        }
+        map.partitions().forEach((id, partition) -> dispatcher.onLeader(id, partition.leader()));
+        advertised.keySet().retainAll(map.nodes().keySet());
+        map.nodes()
+                .forEach((index, node) -> {
+                    NodeAddress used = addressOf(index);
+                    if (used != null && !node.isUp()) {
+                        probe(used);
+                    }
+                    NodeAddress address =
+                            node.isUp() && !node.address().isEmpty()
+                                    ? NodeAddress.parse(node.address())
+                                    : null;
+                    if (address != null
+                            && !listed.contains(address)
+                            && !configured.containsKey(index)) {
+                        connector.processes().put(address, node.process());
+                        if (!address.equals(advertised.get(index))) {
+                            probe(address);
+                        }
+                    }
+                });
+    }
+
+    private boolean fetchMap(NodeAddress address) {
+        try {
+            NodeConnector.OpenedConnection opened = connector.open(address);
+            try (RespConnection connection = opened.connection()) {
+                opened.socket().setSoTimeout(NodeConnector.TIMEOUT_MILLIS);
+                // Reading from several nodes requires the permission for read barriers.
+                boolean isPermitted =
+                        map.reporter() >= 0
+                                || !(connection.call("EPSEQ", 0) instanceof RespValue.Failed);
+                map = isPermitted ? ClusterMap.of(connection, connector.tls() != null) : map;
+                return true;
+            }
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private void probe(NodeAddress address) {
+        dispatcher.runInBackground(() -> {
+            try {
+                NodeConnector.OpenedConnection opened = connector.open(address);
+                opened.connection().close();
+                onConnected(address, opened.index());
+            } catch (IOException e) {
+                onFailed(address);
+            }
+        });
+    }
+}

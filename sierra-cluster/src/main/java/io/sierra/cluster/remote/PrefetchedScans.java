@@ -1,0 +1,156 @@
+package io.sierra.cluster.remote;
+
+import io.sierra.cluster.membership.Capability;
+import io.sierra.cluster.routing.MessageReader;
+import io.sierra.storage.internal.HeapPlan.Share;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.PartitionScan;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The events that one reply has fetched from other nodes in batches. For whatever is missing here,
+ * the reader sends an ordinary request, which also handles failures and older releases. Not
+ * thread-safe.
+ */
+final class PrefetchedScans {
+    /** Each further batch from a node asks for this many times more events. */
+    private static final int GROWTH = 8;
+
+    private static final long MAX_EVENTS = 1 << 16;
+
+    private final RemoteReadClient others;
+    private final Map<Integer, Buffer> buffers = new HashMap<>();
+    private final Map<Integer, Long> eventsByNode = new HashMap<>();
+    private long bytesLeft;
+
+    private record Chunk(byte[] events, long next) {}
+
+    private static final class Buffer {
+        final PartitionScan scan;
+        final int node;
+
+        /** Consecutive chunks, by the sequence at which they start. */
+        final NavigableMap<Long, Chunk> chunks = new TreeMap<>();
+
+        /** Where the next batch continues; {@code NO_MORE} if batches cannot provide more. */
+        long next;
+
+        long lastNanos;
+
+        Buffer(PartitionScan scan, int node) {
+            this.scan = scan;
+            this.node = node;
+            this.next = scan.range().first();
+        }
+    }
+
+    PrefetchedScans(RemoteReadClient others) {
+        this.others = others;
+    }
+
+    /** Replaces the contents with the start of the given scans, asking all nodes concurrently. */
+    void fetch(List<PartitionScan> scans, double eventsPerScan) throws IOException {
+        buffers.clear();
+        eventsByNode.clear();
+        bytesLeft = Share.PREFETCH_PER_FEED_PAGE.bytes();
+        for (PartitionScan scan : scans) {
+            others.holderWith(Capability.BATCHED_SCANS, scan.partitionId())
+                    .ifPresent(node -> {
+                        buffers.put(scan.partitionId(), new Buffer(scan, node));
+                        eventsByNode.merge(node, 1L, Long::sum);
+                    });
+        }
+        eventsByNode.replaceAll((_, count) -> (long) Math.ceil(count * eventsPerScan));
+        fetchFrom(eventsByNode.keySet());
+    }
+
+    private void fetchFrom(Set<Integer> nodes) throws IOException {
+        Map<Integer, ReadRequest> requests = new HashMap<>();
+        for (int node : nodes) {
+            requests.put(
+                    node,
+                    new ReadRequest.ScanBatch(
+                            unfinishedAt(node)
+                                    .map(buffer ->
+                                            new ReadRequest.TimedScan(
+                                                    buffer.scan.from(buffer.next),
+                                                    buffer.lastNanos))
+                                    .toList(),
+                            eventsByNode.getOrDefault(node, 0L),
+                            Math.clamp(
+                                    bytesLeft / 2 / nodes.size(),
+                                    1 << 10,
+                                    ReadResponse.SMALL_BYTES)));
+        }
+        others.askConcurrently(requests)
+                .forEach((node, response) -> {
+                    if (response instanceof ReadResponse.Found found) {
+                        bytesLeft -= found.events().remaining();
+                        add(new MessageReader(found.events()));
+                    } else {
+                        unfinishedAt(node).forEach(buffer -> buffer.next = ScanRange.NO_MORE);
+                    }
+                });
+    }
+
+    private Stream<Buffer> unfinishedAt(int node) {
+        return buffers.values().stream()
+                .filter(buffer -> buffer.node == node && buffer.next != ScanRange.NO_MORE);
+    }
+
+    private void add(MessageReader in) {
+        while (in.hasMore()) {
+            Buffer buffer = Objects.requireNonNull(buffers.get(in.smallNumber()));
+            long next = in.number();
+            buffer.lastNanos = in.number();
+            buffer.chunks.put(buffer.next, new Chunk(in.bytes(), next));
+            buffer.next = next == buffer.next ? ScanRange.NO_MORE : next;
+        }
+    }
+
+    /** Returns the response to a request, or null if the request must be sent. */
+    ReadResponse.@Nullable Found answer(ReadRequest.PartitionEvents request) throws IOException {
+        ScanRange range = request.range();
+        Buffer buffer = buffers.get(request.part().partitionId());
+        if (buffer == null
+                || range.isBackwards()
+                || request.count() == 0
+                || range.last() > buffer.scan.range().last()
+                || request.part().end() != buffer.scan.watermark()
+                || !range.selection().equals(buffer.scan.range().selection())) {
+            return null;
+        }
+        if (range.first() == buffer.next && bytesLeft > 0) {
+            buffer.lastNanos = 0;
+            eventsByNode.computeIfPresent(
+                    buffer.node, (_, events) -> Math.min(GROWTH * events, MAX_EVENTS));
+            fetchFrom(Set.of(buffer.node));
+        }
+        Map.Entry<Long, Chunk> found = buffer.chunks.floorEntry(range.first());
+        Chunk chunk = found == null ? null : found.getValue();
+        if (chunk == null || (chunk.next != ScanRange.NO_MORE && chunk.next <= range.first())) {
+            return null;
+        }
+        return new ReadResponse.Found(
+                chunk.next > range.last() ? ScanRange.NO_MORE : chunk.next,
+                new EventPage(ByteBuffer.wrap(chunk.events)).within(range),
+                /* reservation= */ null);
+    }
+
+    /** Returns true if a sequence is buffered, or the next batch would start with it. */
+    boolean covers(int partitionId, long sequence) {
+        Buffer buffer = buffers.get(partitionId);
+        return buffer != null
+                && (sequence < buffer.next || (sequence == buffer.next && bytesLeft > 0));
+    }
+}

@@ -1,0 +1,118 @@
+package io.sierra.cluster.remote;
+
+import io.sierra.cluster.membership.Identity;
+import io.sierra.cluster.membership.Placement;
+import io.sierra.cluster.partition.LogPoint;
+import io.sierra.cluster.replica.Replicas;
+import io.sierra.protocol.internal.Internal;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.io.Device;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a node deletes the logs of partitions that have moved away (rule M7). Buckets are
+ * cleaned one at a time, because each needs temporary disk space. Confined to one thread.
+ */
+@Internal
+public final class ReplicaCleaner {
+    /** The first protocol version whose nodes honor the floor of a deleted log. */
+    public static final int FIRST_PROTOCOL = 8;
+
+    /** Multiplies the delay while more partitions are due to leave, and after a failed attempt. */
+    private static final int LONG_DELAY_FACTOR = 60;
+
+    private final EventStore store;
+    private final Device device;
+    private final KnownPartitions known;
+    private final Replicas replicas;
+    private final long delayNanos;
+    private final Map<Integer, Candidates> byBucket = new HashMap<>();
+
+    /** The {@link KnownPartitions#version} at which nothing was left to delete; otherwise -1. */
+    private long cleanVersion = -1;
+
+    private record Candidates(Set<Integer> partitionIds, long sinceNanos, int attempts) {}
+
+    /** Creates a cleaner that acts once a bucket's moves have been complete for {@code delay}. */
+    public ReplicaCleaner(
+            EventStore store,
+            Device device,
+            KnownPartitions known,
+            Replicas replicas,
+            Duration delay) {
+        this.store = store;
+        this.device = device;
+        this.known = known;
+        this.replicas = replicas;
+        this.delayNanos = delay.toNanos();
+        replicas.setFloors(Map.copyOf(known.removed().floors()));
+    }
+
+    /** Starts a removal if one is due. Call after {@link KnownPartitions#review}. */
+    public void review(long nowNanos, Identity self, @Nullable Placement placement) {
+        long version = known.version();
+        // A node that is leaving the cluster keeps its data, which the operator deletes.
+        if (placement == null
+                || version == cleanVersion
+                || self.isFounding()
+                || IntStream.range(0, store.partitioning().partitionCount())
+                        .noneMatch(known::isHere)) {
+            return;
+        }
+        cleanVersion = version;
+        boolean isBusy = store.buckets().stream().anyMatch(bucket -> bucket.removal() != null);
+        for (Bucket bucket : store.buckets()) {
+            if (bucket.state() instanceof Bucket.Open(BucketStore open)) {
+                Map<Integer, LogPoint> due = dueIn(open, nowNanos, self.nodeIndex(), placement);
+                if (!isBusy
+                        && !due.isEmpty()
+                        && known.removed().save(device, self.clusterId(), due)) {
+                    byBucket.computeIfPresent(
+                            bucket.bucketId(),
+                            (_, last) ->
+                                    new Candidates(last.partitionIds, nowNanos, last.attempts + 1));
+                    replicas.removeLogs(bucket.bucketId(), due);
+                    isBusy = true;
+                }
+            }
+        }
+    }
+
+    /** Returns the floors of the logs to delete now, by partition id. */
+    private Map<Integer, LogPoint> dueIn(
+            BucketStore bucket, long nowNanos, int node, Placement placement) {
+        Map<Integer, LogPoint> moved = new TreeMap<>();
+        boolean isMoving = false;
+        for (int id : store.partitioning().partitionsOf(bucket.bucketId())) {
+            if (bucket.hasEvents(id) && !placement.replicasOf(id).contains(node)) {
+                cleanVersion = -1;
+                LogPoint floor = known.movedTo(id, placement.replicasOf(id));
+                // A deposed leader may report less than an earlier deletion relied on.
+                if (floor == null
+                        || floor.compareTo(known.removed().floors().getOrDefault(id, floor)) < 0) {
+                    isMoving = true;
+                } else {
+                    moved.put(id, floor);
+                }
+            }
+        }
+        Candidates last = byBucket.get(bucket.bucketId());
+        if (last == null || !last.partitionIds.equals(moved.keySet())) {
+            byBucket.put(bucket.bucketId(), new Candidates(moved.keySet(), nowNanos, 0));
+            return Map.of();
+        }
+        long longDelays = (long) last.attempts * last.attempts + (isMoving ? 1 : 0);
+        return nowNanos - last.sinceNanos
+                        >= delayNanos * Math.max(1, LONG_DELAY_FACTOR * longDelays)
+                ? moved
+                : Map.of();
+    }
+}

@@ -1,0 +1,98 @@
+package io.sierra.cluster.remote;
+
+import io.sierra.cluster.routing.MessageWriter;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.SharedThreads;
+import io.sierra.storage.read.internal.PartitionScan;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/**
+ * Serves one {@link ReadRequest.ScanBatch}, always continuing the scan that is furthest behind in
+ * time. The response is a series of chunks: a partition id, the sequence at which to continue, the
+ * time of the last event, and an {@link EventPage}. A chunk that does not advance means that the
+ * partition needs a request of its own.
+ */
+final class ScanBatchReader implements EventVisitor {
+    /** A larger event is worth a request of its own. */
+    private static final int MAX_EVENT_BYTES = 32 << 10;
+
+    /** The response ends after this time, which is well within the timeout of the request. */
+    private static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
+
+    private final EventReader store;
+    private final ReadRequest.ScanBatch batch;
+    private final Predicate<PartitionScan> isAvailable;
+    private MessageWriter chunk = new MessageWriter(0);
+    private long eventsLeft;
+    private long lastNanos;
+    private long refused;
+
+    ScanBatchReader(
+            EventReader store, ReadRequest.ScanBatch batch, Predicate<PartitionScan> isAvailable) {
+        this.store = store;
+        this.batch = batch;
+        this.isAvailable = isAvailable;
+    }
+
+    void writeTo(MessageWriter out) throws IOException {
+        Queue<ReadRequest.TimedScan> queue =
+                new PriorityQueue<>(Comparator.comparingLong(ReadRequest.TimedScan::nanos));
+        queue.addAll(batch.scans());
+        long step = 1 + batch.events() / (2L * queue.size());
+        eventsLeft = batch.events() == 0 ? 0 : batch.events() + step * queue.size();
+        long start = System.nanoTime();
+        while (!queue.isEmpty()
+                && (eventsLeft > 0 || queue.element().nanos() == 0)
+                && out.lengthBytes() < batch.maxBytes()
+                && System.nanoTime() - start < MAX_NANOS) {
+            lastNanos = queue.element().nanos();
+            PartitionScan scan = queue.remove().scan();
+            long next = read(scan, lastNanos == 0 ? 1 : step);
+            lastNanos = Math.max(1, lastNanos);
+            out.number(scan.partitionId()).number(next).number(lastNanos).bytes(chunk.toBytes());
+            if (next > scan.range().first()) {
+                queue.add(new ReadRequest.TimedScan(scan.from(next), lastNanos));
+            }
+        }
+    }
+
+    private long read(PartitionScan scan, long count) throws IOException {
+        chunk = new MessageWriter(0);
+        refused = -1;
+        try {
+            if (isAvailable.test(scan)) {
+                long next =
+                        store.scanPartition(
+                                scan.partitionId(), scan.range(), count, scan.watermark(), this);
+                if (isAvailable.test(scan)) {
+                    return refused < 0 ? next : refused;
+                }
+            }
+        } catch (SharedThreads.InArchiveException e) {
+            throw e;
+        } catch (IOException _) {
+            // The partition's own request reports the error, or goes to another replica.
+        }
+        chunk = new MessageWriter(0);
+        return scan.range().first();
+    }
+
+    @Override
+    public boolean onEvent(EventView event) {
+        if (EventPage.lengthOf(event) > MAX_EVENT_BYTES) {
+            refused = event.partitionSequence();
+            return false;
+        }
+        EventPage.write(event, chunk);
+        eventsLeft--;
+        lastNanos = event.timestampNanos();
+        return chunk.lengthBytes() < batch.maxBytes() / (2 * batch.scans().size());
+    }
+}

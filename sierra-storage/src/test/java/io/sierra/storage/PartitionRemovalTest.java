@@ -1,0 +1,319 @@
+package io.sierra.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.sierra.protocol.event.EventGrouping;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.storage.archive.ArchiveOptions;
+import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.PartitionRemoval;
+import io.sierra.storage.bucket.ReplicatedLogs;
+import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.FaultyDevice;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.read.EraseOrder;
+import io.sierra.storage.read.PartitionUnreachableException;
+import io.sierra.storage.segment.EncodedEntry;
+import io.sierra.storage.segment.FrameKind;
+import io.sierra.testing.IntegrationTest;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Removes one of two interleaved partitions from a replicated bucket. */
+final class PartitionRemovalTest {
+    private static final int KEPT = 0;
+    private static final int MOVED = 1;
+    private static final long TERM = 1_024;
+    private static final String MOUNT = "/mnt/archive";
+
+    private MemoryDevice disk = new MemoryDevice();
+    private FaultyDevice device;
+    private ManuallySteppedExecutors background;
+    private EventStore store;
+    private Instant now = Instant.parse("2026-01-01T00:00:00Z");
+    private long seed;
+    private final List<String> kept = new ArrayList<>();
+    private final List<String> moved = new ArrayList<>();
+
+    @BeforeEach
+    void fill() throws IOException {
+        open();
+        assertThat(logs().promise(KEPT, TERM) && logs().promise(MOVED, TERM)).isTrue();
+        logs().add(MOVED, FrameKind.CONFIGURATION, TERM, new byte[] {1, 2, 3});
+        while (bucket().status().segments() < 2) {
+            kept.add(append(KEPT, "kept-" + kept.size() + "x".repeat(8_000)));
+            moved.add(append(MOVED, "moved-" + moved.size() + "x".repeat(8_000)));
+        }
+        background.settle(500);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        store.close();
+        assertThat(CheckFindingRecorder.ofVerify(disk).findings).isEmpty();
+    }
+
+    private void open() throws IOException {
+        device = new FaultyDevice(disk);
+        background = new ManuallySteppedExecutors(2);
+        store =
+                EventStore.open(
+                        device,
+                        TestOptions.smallSegments(2, 1).withEraseDelayMillis(0),
+                        SegmentLengths.DEFAULT,
+                        background,
+                        () -> now,
+                        ++seed,
+                        (_, _) -> 0);
+        store.addFeature(Features.REPLICAS);
+    }
+
+    private BucketStore bucket() {
+        return store.bucket(0);
+    }
+
+    private ReplicatedLogs logs() {
+        return bucket().replicatedLogs();
+    }
+
+    private void stage(PartitionKey key, NewEvent event) {
+        assertThat(bucket().stage(key, List.of(event), TERM, 0))
+                .isInstanceOf(AppendResult.Appended.class);
+    }
+
+    private String append(int partitionId, String payload) throws IOException {
+        stage(TestStore.key(partitionId), TestStore.event(partitionId, payload));
+        commit(partitionId);
+        return TestStore.payloads(store, partitionId).getLast();
+    }
+
+    private void commit(int partitionId) throws IOException {
+        bucket().write();
+        bucket().sync();
+        bucket().confirm(partitionId, bucket().lastLogIndex(partitionId));
+        bucket().endBatch();
+    }
+
+    /** Starts the removal, and runs its first round. */
+    private PartitionRemoval start() {
+        store.buckets().getFirst().startRemoval(Set.of(MOVED));
+        PartitionRemoval removal = Objects.requireNonNull(store.buckets().getFirst().removal());
+        step(removal);
+        return removal;
+    }
+
+    private void step(PartitionRemoval removal) {
+        var _ = removal.advance();
+        RandomGenerator order = new SplittableRandom(1);
+        boolean hasMore = true;
+        for (int i = 0; i < 200 && hasMore && device.faults().isRunning(); i++) {
+            hasMore = background.step(order);
+        }
+    }
+
+    private void finish(PartitionRemoval removal) throws IOException {
+        step(removal);
+        assertThat(removal.isDone()).isTrue();
+        assertNoTemporaryFiles();
+    }
+
+    private void assertNoTemporaryFiles() throws IOException {
+        assertThat(disk.list("buckets/00000"))
+                .noneMatch(name -> name.matches(".*(staged|obsolete)"));
+    }
+
+    private void assertRemoved() throws IOException {
+        assertThat(bucket().lastLogIndex(MOVED)).isZero();
+        assertThat(store.reader().watermark(MOVED)).isZero();
+        assertThat(logs().configuration(MOVED)).isEmpty();
+        assertThat(logs().promised(MOVED)).isEqualTo(TERM);
+        assertThat(DiskContentSearcher.in(disk, "moved-")).isEmpty();
+    }
+
+    @Test
+    void removal_keepsConcurrentAndUncommittedAppends() throws IOException {
+        stage(TestStore.key(MOVED), TestStore.event(MOVED, "moved-uncommitted"));
+        PartitionRemoval removal = start();
+        while (bucket().status().segments() < 4) {
+            kept.add(append(KEPT, "y".repeat(8_000)));
+        }
+        stage(TestStore.key(KEPT), TestStore.event(KEPT, "uncommitted"));
+        finish(removal);
+
+        assertRemoved();
+        assertThat(TestStore.payloads(store, KEPT)).isEqualTo(kept);
+        commit(KEPT);
+        assertThat(TestStore.payloads(store, KEPT)).endsWith("uncommitted");
+    }
+
+    @Test
+    void readWithAWatermarkFromBeforeTheRemoval_failsInsteadOfFindingNothing() throws IOException {
+        finish(start());
+        assertThatThrownBy(() ->
+                        store.reader()
+                                .streamVersion(
+                                        StreamId.of("stream-1"),
+                                        TestStore.key(MOVED),
+                                        moved.size()))
+                .isInstanceOf(PartitionUnreachableException.class);
+    }
+
+    @Test
+    void removedPartition_canReturn_andLeaveAgain() throws IOException {
+        List<EncodedEntry> entries = new ArrayList<>();
+        while (entries.size() < bucket().lastLogIndex(MOVED)) {
+            entries.addAll(logs().read(MOVED, entries.size() + 1, 1 << 20));
+        }
+        finish(start());
+        for (EncodedEntry entry : entries) {
+            assertThat(logs().append(entry)).isTrue();
+            commit(MOVED);
+        }
+        close();
+        open();
+
+        assertThat(TestStore.payloads(store, MOVED)).isEqualTo(moved);
+        assertThat(
+                        store.reader()
+                                .countEvents(
+                                        new byte[0],
+                                        EventGrouping.NONE,
+                                        new long[] {0, moved.size()})
+                                .events())
+                .isEqualTo(moved.size());
+        finish(start());
+        assertRemoved();
+        assertThat(TestStore.payloads(store, KEPT)).isEqualTo(kept);
+    }
+
+    @Test
+    void erasureDuringTheRemoval_isCompactedAfterwards() throws IOException {
+        PartitionRemoval removal = start();
+        EraseOrder tombstone =
+                Objects.requireNonNull(
+                        EraseOrder.of(
+                                store.reader(),
+                                KEPT,
+                                StreamId.of("stream-0"),
+                                TestStore.key(KEPT),
+                                kept.size(),
+                                0,
+                                Long.MAX_VALUE,
+                                /* id= */ null,
+                                /* user= */ null));
+        stage(tombstone.partitionKey(), tombstone.event());
+        commit(KEPT);
+        compact();
+        finish(removal);
+        assertThat(TestStore.payloads(store, KEPT)).doesNotContainAnyElementsOf(kept);
+        compact();
+        assertThat(store.eraseStatus(null).waiting()).isZero();
+        assertThat(DiskContentSearcher.in(disk, "kept-")).isEmpty();
+    }
+
+    private void compact() throws IOException {
+        for (int i = 0; i < 4; i++) {
+            now = now.plusSeconds(2);
+            bucket().runMaintenance();
+            background.settle(100);
+        }
+    }
+
+    @Test
+    void removal_alsoDeletesTheEventsInColdStorage() throws IOException {
+        MemoryDevice archive = new MemoryDevice();
+        AtomicFile.write(archive, Archiver.MARKER, new byte[0]);
+        disk.mount(MOUNT, archive);
+        Archiver archiver =
+                new Archiver(
+                        store,
+                        device,
+                        new ArchiveOptions(MOUNT, Duration.ZERO),
+                        () -> now,
+                        Duration.ZERO);
+        archiver.moveWhatIsDue();
+        assertThat(DiskContentSearcher.in(archive, "moved-")).isNotEmpty();
+        now = now.plusSeconds(1);
+        finish(start());
+        archiver.moveWhatIsDue();
+
+        assertThat(archiver.status().problem()).isEmpty();
+        assertThat(DiskContentSearcher.in(archive, "moved-")).isEmpty();
+        assertThat(bucket().archive().has(0)).isTrue();
+        assertThat(TestStore.payloads(store, KEPT)).isEqualTo(kept);
+    }
+
+    @Test
+    void fullDiskAtTheSwap_keepsBothPartitions() throws IOException {
+        PartitionRemoval removal = start();
+        disk.setUsableBytes(100_000);
+        finish(removal);
+        disk.setUsableBytes(1L << 40);
+        kept.add(append(KEPT, "later"));
+        assertThat(TestStore.payloads(store, KEPT)).isEqualTo(kept);
+        assertThat(TestStore.payloads(store, MOVED)).isEqualTo(moved);
+    }
+
+    @Test
+    void corruptSegment_isLeftForTheRepair() throws IOException {
+        disk.flipBits(TestStore.dataFile(0), 5_000, 1);
+        finish(start());
+        disk.flipBits(TestStore.dataFile(0), 5_000, 1);
+        assertThat(TestStore.payloads(store, MOVED)).isEqualTo(moved);
+    }
+
+    @Test
+    @IntegrationTest
+    void powerLossAtAnyPoint_leavesThePartitionCompleteOrAbsent() throws IOException {
+        store.close();
+        MemoryDevice original = disk.copy();
+        open();
+        long first = device.faults().count();
+        finish(start());
+        int[] points =
+                IntStream.of(device.faults().crashPoints())
+                        .filter(point -> point >= first)
+                        .toArray();
+        Set<Boolean> outcomes = new HashSet<>();
+        for (int point : points) {
+            close();
+            disk = original.copy();
+            open();
+            device.faults().crashAfter(point - first);
+            step(start());
+            disk = disk.crash(new SplittableRandom(point));
+            var _ = catchThrowable(store::close);
+            open();
+
+            assertThat(TestStore.payloads(store, KEPT)).as("crash point %d", point).isEqualTo(kept);
+            assertNoTemporaryFiles();
+            boolean isRemoved = bucket().lastLogIndex(MOVED) == 0;
+            outcomes.add(isRemoved);
+            if (isRemoved) {
+                assertRemoved();
+            } else {
+                assertThat(TestStore.payloads(store, MOVED)).isEqualTo(moved);
+            }
+        }
+        assertThat(outcomes).hasSize(2);
+    }
+}
