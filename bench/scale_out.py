@@ -142,12 +142,16 @@ SECTIONS: dict[str, Callable[[argparse.Namespace], None]] = {
 }
 
 
+def absolute(path: str) -> Path:
+    return Path(path).resolve()
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(prog="bench/scale-out", description=__doc__)
     add = parser.add_argument
     add("--sections", nargs="+", choices=SECTIONS, default=list(SECTIONS), help="the sections to run")
-    add("--launcher", type=lambda path: Path(path).resolve(), default=ROOT / "bin/sierradb", help="the build to measure")
-    add("--baseline", type=lambda path: Path(path).resolve(), help="a release to compare with in three-nodes")
+    add("--launcher", type=absolute, default=ROOT / "bin/sierradb", help="the build to measure")
+    add("--baseline", type=absolute, help="a release to compare with in three-nodes")
     add("--port", type=int, default=23_100, help="the first of 400 ports")
     add("--nodes", type=int, default=9, help="size of the large cluster, at most 20")
     add("--starts", type=int, default=10, help="clusters to form")
