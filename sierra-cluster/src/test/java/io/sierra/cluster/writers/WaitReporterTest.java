@@ -63,7 +63,7 @@ final class WaitReporterTest {
         assertThat(lines)
                 .containsExactly(
                         "INFO this node has waited 10 s for a leader of partition 4 (2 partitions"
-                            + " in total); the nodes [1, 2] do not respond",
+                                + " in total); the nodes [1, 2] do not respond",
                         "INFO all partitions have a leader after 13 s");
     }
 }

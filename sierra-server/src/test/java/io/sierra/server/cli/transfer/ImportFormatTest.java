@@ -36,7 +36,7 @@ final class ImportFormatTest {
         return Stream.of(
                 List.of(
                         "stream, name, timestamp, payload\n"
-                            + "s, N, 1714979289123, '{''a'':''é\\n''}'"),
+                                + "s, N, 1714979289123, '{''a'':''é\\n''}'"),
                 List.of(
                         "stream,name,timestamp,payload,metadata\n"
                                 + "s,N,2024-05-06 09:08:09.123456+02,'{''a'':''é\\n''}',\n"),
