@@ -11,6 +11,7 @@ import io.netty.handler.codec.http.HttpServerKeepAliveHandler;
 import io.netty.handler.timeout.ReadTimeoutHandler;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.concurrent.Executor;
 
 /**
  * Sets up the HTTP pipeline of each admin connection. At the connection limit, it evicts the least
@@ -29,13 +30,15 @@ final class AdminChannelInitializer extends ChannelInitializer<Channel> {
 
     private final AdminRouter pages;
     private final ConsoleWebSocketUpgrader console;
+    private final Executor scraper;
 
     /** Open connections, least recently used first. Confined to the admin event loop. */
     private final LinkedHashSet<Channel> open = new LinkedHashSet<>();
 
-    AdminChannelInitializer(AdminRouter pages, ConsoleWebSocketUpgrader console) {
+    AdminChannelInitializer(AdminRouter pages, ConsoleWebSocketUpgrader console, Executor scraper) {
         this.pages = pages;
         this.console = console;
+        this.scraper = scraper;
     }
 
     @Override
@@ -55,7 +58,7 @@ final class AdminChannelInitializer extends ChannelInitializer<Channel> {
                         new HttpServerCodec(limits),
                         new HttpServerKeepAliveHandler(),
                         new HttpObjectAggregator(MAX_BODY_BYTES),
-                        new AdminRequestHandler(pages, console));
+                        new AdminRequestHandler(pages, console, scraper));
     }
 
     /** Closes all connections except console WebSockets. Must run on the admin event loop. */

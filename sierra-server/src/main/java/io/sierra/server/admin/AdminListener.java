@@ -6,7 +6,10 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.util.concurrent.DefaultEventExecutor;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.EventExecutorGroup;
 import io.sierra.cluster.Node;
 import io.sierra.server.connection.FrontEndStatus;
 import io.sierra.server.connection.IoModel;
@@ -20,16 +23,19 @@ import java.util.function.Supplier;
 
 /**
  * The admin HTTP server, which serves {@code /health/live}, {@code /health/ready}, {@code /metrics}
- * and the web console. It has its own thread, which may block on the disk. Metrics are read on
- * request from counters that are maintained anyway.
+ * and the web console. Metrics are collected on a second thread, so that their disk reads delay no
+ * health check.
  */
 public final class AdminListener implements AutoCloseable {
     private final EventLoopGroup thread;
+    private final EventExecutor scraper;
     private final Channel serverChannel;
     private final AdminChannelInitializer connections;
 
-    private AdminListener(InetSocketAddress address, AdminChannelInitializer connections)
+    private AdminListener(
+            InetSocketAddress address, AdminChannelInitializer connections, EventExecutor scraper)
             throws IOException {
+        this.scraper = scraper;
         this.connections = connections;
         IoModel ioModel = IoModel.best();
         thread =
@@ -87,12 +93,16 @@ public final class AdminListener implements AutoCloseable {
         ConsoleOriginPolicy originPolicy = new ConsoleOriginPolicy(names);
         MetricsEndpoint metrics = new MetricsEndpoint(node, frontEnd, workers);
         BrowserTabKeyStore keys = new BrowserTabKeyStore(System::nanoTime);
+        EventExecutor scraper =
+                new DefaultEventExecutor(new DefaultThreadFactory("sierra-metrics", true));
         AdminListener listener =
                 new AdminListener(
                         address,
                         new AdminChannelInitializer(
                                 new AdminRouter(node, metrics, originPolicy, keys),
-                                new ConsoleWebSocketUpgrader(originPolicy, entrance, keys)));
+                                new ConsoleWebSocketUpgrader(originPolicy, entrance, keys),
+                                scraper),
+                        scraper);
         listener.prepareSoon(metrics);
         return listener;
     }
@@ -105,7 +115,7 @@ public final class AdminListener implements AutoCloseable {
                         prepareSoon(metrics);
                     }
                 };
-        var _ = thread.schedule(attempt, 1, TimeUnit.SECONDS);
+        var _ = scraper.schedule(attempt, 1, TimeUnit.SECONDS);
     }
 
     /** Returns the bound address, whose port is never 0. */
@@ -120,10 +130,11 @@ public final class AdminListener implements AutoCloseable {
         // An event loop that is busy when it is shut down may leave its channels open.
         serverChannel.close().awaitUninterruptibly();
         thread.submit(connections::closeAll).awaitUninterruptibly();
+        close(scraper);
         close(thread);
     }
 
-    private static void close(EventLoopGroup thread) {
+    private static void close(EventExecutorGroup thread) {
         thread.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
     }
 }

@@ -4,7 +4,10 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
@@ -12,6 +15,7 @@ import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpServerKeepAliveHandler;
@@ -19,6 +23,10 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
 import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,15 +38,26 @@ final class AdminRequestHandler extends SimpleChannelInboundHandler<FullHttpRequ
 
     private final AdminRouter pages;
     private final ConsoleWebSocketUpgrader console;
+    private final Executor scraper;
 
-    AdminRequestHandler(AdminRouter pages, ConsoleWebSocketUpgrader console) {
+    /** The requests that were pipelined behind the running scrape. */
+    private final Queue<FullHttpRequest> waiting = new ArrayDeque<>();
+
+    private boolean isScraping;
+
+    AdminRequestHandler(AdminRouter pages, ConsoleWebSocketUpgrader console, Executor scraper) {
         this.pages = pages;
         this.console = console;
+        this.scraper = scraper;
     }
 
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // a failure means that the client disconnected
     protected void channelRead0(ChannelHandlerContext context, FullHttpRequest request) {
+        if (isScraping) {
+            waiting.add(request.retain());
+            return;
+        }
         if (request.decoderResult().isFailure()) {
             rejectAndClose(context, problemWith(request.decoderResult().cause()));
             return;
@@ -52,9 +71,13 @@ final class AdminRequestHandler extends SimpleChannelInboundHandler<FullHttpRequ
         }
         boolean isGetOrHead =
                 request.method().equals(HttpMethod.GET) || request.method().equals(HttpMethod.HEAD);
+        if (isGetOrHead && path.equals(AdminRouter.METRICS_PATH)) {
+            scrape(context, request.headers());
+            return;
+        }
         AdminResponse page =
                 isGetOrHead
-                        ? refusal == null ? pageOf(path, request) : refusal
+                        ? refusal == null ? pageOf(path, request.headers()) : refusal
                         : AdminResponse.text(
                                 HttpResponseStatus.METHOD_NOT_ALLOWED,
                                 "method not allowed: use GET or HEAD");
@@ -63,6 +86,56 @@ final class AdminRequestHandler extends SimpleChannelInboundHandler<FullHttpRequ
             response.headers().set(HttpHeaderNames.ALLOW, "GET, HEAD");
         }
         context.writeAndFlush(response, context.voidPromise());
+    }
+
+    private void scrape(ChannelHandlerContext context, HttpHeaders headers) {
+        setScraping(context, true);
+        scraper.execute(() -> {
+            AdminResponse page = null;
+            try {
+                if (context.channel().isActive()) {
+                    page = pageOf(AdminRouter.METRICS_PATH, headers);
+                }
+            } finally {
+                AdminResponse result = page;
+                context.executor().execute(() -> onScraped(context, result));
+            }
+        });
+    }
+
+    /** During a scrape, reading pauses, and the end of the input does not close the connection. */
+    private void setScraping(ChannelHandlerContext context, boolean isRunning) {
+        isScraping = isRunning;
+        context.channel()
+                .config()
+                .setAutoRead(!isRunning)
+                .setOption(ChannelOption.ALLOW_HALF_CLOSURE, isRunning);
+    }
+
+    private void onScraped(ChannelHandlerContext context, @Nullable AdminResponse page) {
+        if (page == null || !context.channel().isActive()) {
+            closeNow(context);
+            return;
+        }
+        ChannelFuture sent = context.writeAndFlush(responseOf(page));
+        setScraping(context, false);
+        while (!isScraping && !waiting.isEmpty()) {
+            FullHttpRequest next = waiting.remove();
+            try {
+                channelRead0(context, next);
+            } finally {
+                next.release();
+            }
+        }
+        if (!isScraping && ((DuplexChannel) context.channel()).isInputShutdown()) {
+            var _ = sent.addListener(ChannelFutureListener.CLOSE);
+        }
+    }
+
+    @Override
+    public void handlerRemoved(ChannelHandlerContext context) {
+        waiting.forEach(FullHttpRequest::release);
+        waiting.clear();
     }
 
     /**
@@ -86,9 +159,9 @@ final class AdminRequestHandler extends SimpleChannelInboundHandler<FullHttpRequ
         return request.uri().split("[?#]", 2)[0];
     }
 
-    private AdminResponse pageOf(String path, FullHttpRequest request) {
+    private AdminResponse pageOf(String path, HttpHeaders headers) {
         try {
-            return pages.page(path, request.headers());
+            return pages.page(path, headers);
         } catch (IOException | RuntimeException e) {
             LOG.warn("failed to serve {} on the admin port", path, e);
             return AdminResponse.text(

@@ -9,6 +9,8 @@ import java.io.IOException;
 
 /** Maps the paths of the admin port to responses, except for the console's WebSocket. */
 final class AdminRouter {
+    static final String METRICS_PATH = "/metrics";
+
     private final Node node;
     private final MetricsEndpoint metrics;
     private final ConsoleOriginPolicy originPolicy;
@@ -36,7 +38,7 @@ final class AdminRouter {
                         ? AdminResponse.text(HttpResponseStatus.OK, "ready")
                         : AdminResponse.text(HttpResponseStatus.SERVICE_UNAVAILABLE, reason);
             }
-            case "/metrics" -> metrics.page(accept);
+            case METRICS_PATH -> metrics.page(accept);
             case BrowserTabKeyStore.PATH -> key(headers);
             case "/" -> accept.contains(HttpHeaderValues.TEXT_HTML) ? console(headers) : notFound();
             default -> {

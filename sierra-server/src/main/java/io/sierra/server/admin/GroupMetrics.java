@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Exports metrics for the EPSUB consumer groups whose state this node stores. Never blocks on other
- * nodes, because the same thread answers health checks.
+ * nodes, so that an outage delays no scrape.
  */
 final class GroupMetrics {
     private static final Logger LOG = LoggerFactory.getLogger(GroupMetrics.class);

@@ -8,11 +8,13 @@ import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.DeadlineStreamContents;
 import java.io.IOException;
 import java.util.BitSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Computes the lag of consumers without the records of system streams. One instance serves one
  * listing, and examines each of a partition's newest events at most once. Older or unreadable
- * events all count as lag. Not thread-safe.
+ * events all count as lag. Blocks. Not thread-safe.
  */
 public final class ConsumerLag {
     /** Both limits are divided evenly among the partitions. */
@@ -20,6 +22,10 @@ public final class ConsumerLag {
 
     private static final int MAX_EXAMINED_BYTES = 16 << 20;
 
+    /** Keeps slow disks or nodes from delaying a listing once for each partition. */
+    private static final long MAX_READ_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private final LongSupplier nanoClock;
     private final EventReader reader;
     private final long[] ends;
     private final int window;
@@ -35,7 +41,17 @@ public final class ConsumerLag {
      */
     private final BitSet records = new BitSet();
 
+    /** The totals of all partitions. One large event can exceed the share of its partition. */
+    private long totalBytes;
+
+    private long totalNanos;
+
     public ConsumerLag(EventReader reader, long[] ends) {
+        this(reader, ends, System::nanoTime);
+    }
+
+    ConsumerLag(EventReader reader, long[] ends, LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
         this.reader = reader.withoutRetries();
         this.ends = ends;
         this.window = MAX_EXAMINED_EVENTS / ends.length;
@@ -57,13 +73,17 @@ public final class ConsumerLag {
         long lag = Math.max(0, ends[partitionId] - next);
         int depth = (int) Math.min(lag, window);
         if (depth > examined[partitionId] && hasBudget(partitionId)) {
+            long start = nanoClock.getAsLong();
             examine(partitionId, depth);
+            totalNanos += nanoClock.getAsLong() - start;
         }
         return lag - records.get(partitionId * window, partitionId * window + depth).cardinality();
     }
 
     private boolean hasBudget(int id) {
-        return examinedBytes[id] < MAX_EXAMINED_BYTES / ends.length;
+        return examinedBytes[id] < MAX_EXAMINED_BYTES / ends.length
+                && totalBytes < MAX_EXAMINED_BYTES
+                && totalNanos < MAX_READ_NANOS;
     }
 
     private void examine(int id, int depth) {
@@ -94,7 +114,9 @@ public final class ConsumerLag {
         int depth = (int) (ends[id] - event.partitionSequence());
         records.set(id * window + examined[id], id * window + depth - (isRecord ? 0 : 1));
         examined[id] = depth;
-        examinedBytes[id] += (long) event.payloadLengthBytes() + event.metadataLengthBytes();
+        long bytes = (long) event.payloadLengthBytes() + event.metadataLengthBytes();
+        examinedBytes[id] += bytes;
+        totalBytes += bytes;
         return hasBudget(id);
     }
 }

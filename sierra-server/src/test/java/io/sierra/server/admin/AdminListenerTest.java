@@ -1,5 +1,6 @@
 package io.sierra.server.admin;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
@@ -19,7 +20,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -283,5 +286,40 @@ final class AdminListenerTest {
                                 node,
                                 server::status,
                                 server::takeOver));
+    }
+
+    @Test
+    void blockedScrape_delaysNoHealthCheck_andKeepsTheOrderOfResponses() throws Exception {
+        CompletableFuture<Boolean> started = new CompletableFuture<>();
+        CompletableFuture<Boolean> released = new CompletableFuture<>();
+        admin.close();
+        admin =
+                AdminListener.start(
+                        ANY_PORT,
+                        Set.of(),
+                        node,
+                        () -> {
+                            started.complete(true);
+                            released.join();
+                            return server.status();
+                        },
+                        server::takeOver);
+        try (Socket socket = new Socket()) {
+            socket.connect(admin.localAddress());
+            socket.setSoTimeout(60_000);
+            String requests = "GET /metrics HTTP/1.1\r\n\r\nGET /health/live HTTP/1.1\r\n\r\n";
+            socket.getOutputStream().write(requests.getBytes(UTF_8));
+            socket.shutdownOutput();
+            started.get(1, TimeUnit.MINUTES);
+
+            assertThat(get("/health/ready")).endsWith("ready\n");
+
+            released.complete(true);
+            assertThat(new String(socket.getInputStream().readAllBytes(), UTF_8))
+                    .contains("# TYPE")
+                    .endsWith("\r\n\r\nlive\n");
+        } finally {
+            released.complete(true);
+        }
     }
 }
