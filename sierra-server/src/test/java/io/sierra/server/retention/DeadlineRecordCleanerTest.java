@@ -187,11 +187,15 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
             throws Exception {
         place("paid");
         place("erased");
+        calls.ok("ELATER +100d timer Due");
+        calls.ok("ELATER +100d erased-timer Due");
         String first = backUp(home);
+        calls.ok("EERASE erased-timer - +");
         calls.ok("EAPPEND paid Paid");
         calls.ok("EERASE erased - +");
         clean(2);
         var _ = backUp(home);
+        assertThat(pending()).as("the timer survives cleanup and restarts").isOne();
         stop();
         assertThat(
                         CommandLineResult.of(
@@ -209,7 +213,7 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
 
         assertThat(calls.ok("ELATERS").get("deadlines").elements())
                 .extracting(deadline -> deadline.get("stream_id").text())
-                .containsExactly("paid");
+                .containsExactly("paid", "timer");
     }
 
     /** Returns the id of a new backup. */

@@ -1,5 +1,7 @@
 package io.sierra.server.cli.transfer;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.EventId;
@@ -14,6 +16,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import org.agrona.collections.Long2LongHashMap;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +43,7 @@ final class DeadlineExporter {
     /** By scan and stream hash, the position of the record of each pending deadline. */
     private final Map<ExportScanSpec, Long2LongHashMap> positions = new HashMap<>();
 
-    /** By stream hash, the version that each pending deadline requires. */
+    /** By stream hash, the first version that cancels each pending deadline. */
     private final Long2LongHashMap versions = new Long2LongHashMap(ABSENT);
 
     /** By stream hash, 1 if the erased events of a stream were records, and otherwise 0. */
@@ -50,7 +53,6 @@ final class DeadlineExporter {
     private long lastVersion = ABSENT;
     private int maxRecordBytes = 1;
     private long written;
-    private long withoutEvents;
     private @Nullable String refusal;
 
     /** Tells whether the export includes an event. */
@@ -89,7 +91,7 @@ final class DeadlineExporter {
         if (!versions.isEmpty()) {
             long hash = streamOf(event, name).hash();
             // A record can precede the events of its own transaction.
-            if (versions.get(hash) < lastVersion) {
+            if (versions.get(hash) <= lastVersion) {
                 forget(hash, scan);
             }
         }
@@ -135,8 +137,8 @@ final class DeadlineExporter {
     }
 
     private void onRecord(RespValue.Dictionary record, ExportScanSpec scan) throws IOException {
-        long version = Deadline.streamVersionIn(record.bytes("metadata"));
-        if (scan.isOfStream() && version > lastVersion) {
+        long version = requiredVersionIn(record);
+        if (scan.isOfStream() && lastVersion != ABSENT && version > lastVersion) {
             return; // stored after the scan of the stream's events
         }
         long hash = ownerOf(record).hash();
@@ -144,7 +146,7 @@ final class DeadlineExporter {
             forget(hash, scan);
         } else {
             positionsIn(scan).put(hash, record.number(scan.position()));
-            versions.put(hash, version);
+            versions.put(hash, version + 1);
             maxRecordBytes = Math.max(maxRecordBytes, record.bytes("payload").length);
         }
     }
@@ -195,11 +197,15 @@ final class DeadlineExporter {
                 ? null
                 : new Pending(
                         ownerOf(record),
-                        Deadline.streamVersionIn(record.bytes("metadata")),
+                        requiredVersionIn(record),
                         deadline.dueMillis(record.number("timestamp")),
                         Deadline.pairedId(EventId.of(UUID.fromString(record.text("event_id"))))
                                 .toString(),
                         deadline);
+    }
+
+    private static long requiredVersionIn(RespValue.Dictionary record) throws IOException {
+        return Deadline.requiredVersion(Deadline.streamVersionIn(record.bytes("metadata")));
     }
 
     private static StreamRef ownerOf(RespValue.Dictionary record) throws IOException {
@@ -256,36 +262,74 @@ final class DeadlineExporter {
                 deadlines.stream()
                         .map(next ->
                                 next.stream.command(
-                                        "ESCAN", next.version, next.version, "PREVIEW", 0))
+                                        "ESCAN",
+                                        Math.max(0, next.version),
+                                        Math.max(0, next.version),
+                                        "PREVIEW",
+                                        0))
                         .toList();
+        Set<StreamRef> neverWritten =
+                StreamRef.neverWritten(
+                        deadlines.stream()
+                                .filter(next -> next.version < 0)
+                                .map(Pending::stream)
+                                .toList(),
+                        link);
         var pages = link.callAll(reads).iterator();
         for (Pending deadline : deadlines) {
             List<RespValue.Dictionary> last = StreamRef.eventsOf(pages.next());
-            if (last.isEmpty()) {
-                withoutEvents += isStillAtVersion(deadline) ? 1 : 0;
-            } else if (selection.includes(last.getFirst())) {
-                writer.writeDeadline(deadline, last.getFirst().text("event_id"));
+            if (last.isEmpty() && !neverWritten.contains(deadline.stream) && !isListed(deadline)) {
+                continue; // cancelled by an event that has expired since
+            }
+            // The first event of a stream at version -1 was stored after the scan.
+            boolean hasEvent = !last.isEmpty() && deadline.version >= 0;
+            if (selection.includes(hasEvent ? last.getFirst() : futureEventOf(deadline))) {
+                writer.writeDeadline(
+                        deadline,
+                        hasEvent
+                                ? last.getFirst().text("event_id")
+                                : DeadlineImporter.NO_EVENT.toString());
                 written++;
             }
         }
     }
 
-    /** Returns false if an event has cancelled the deadline, even one that has expired since. */
-    private boolean isStillAtVersion(Pending deadline) throws IOException {
-        return !(link.call(deadline.stream.command("ESLIFE"), "NOPERM")
-                        instanceof RespValue.Dictionary life)
-                || life.get("last_version") instanceof RespValue.Null
-                || life.number("last_version") <= deadline.version;
+    /** The filters select the deadline of a stream without events by the deadline's own event. */
+    private static RespValue.Dictionary futureEventOf(Pending deadline) {
+        String key = String.valueOf(deadline.stream.partitionKey());
+        return new RespValue.Dictionary(
+                Map.of(
+                        "stream_id",
+                        new RespValue.Text(deadline.stream.name().getBytes(UTF_8)),
+                        "event_name",
+                        new RespValue.Text(deadline.event.name()),
+                        "timestamp",
+                        new RespValue.Int(deadline.dueMillis),
+                        "partition_key",
+                        new RespValue.Text(key.getBytes(UTF_8))));
+    }
+
+    private boolean isListed(Pending deadline) throws IOException {
+        RespValue reply =
+                link.call(
+                        List.of("ELATERS", "PREFIX", deadline.stream.name()),
+                        "NOPERM",
+                        ErrorKinds.UNKNOWN_COMMAND);
+        if (reply instanceof RespValue.Failed error) {
+            refusal = error.message();
+            return false;
+        }
+        for (RespValue.Dictionary entry : StreamRef.entriesOf(reply, "deadlines")) {
+            if (entry.text("event_id").equals(deadline.eventId)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     void report(PrintWriter err) {
         if (written > 0) {
             err.printf("exported %,d pending deadlines%n", written);
-        }
-        if (withoutEvents > 0) {
-            err.printf(
-                    "skipped %,d pending deadlines: all events of their streams have expired%n",
-                    withoutEvents);
         }
         if (refusal != null) {
             err.println("the export does not include pending deadlines: " + refusal);

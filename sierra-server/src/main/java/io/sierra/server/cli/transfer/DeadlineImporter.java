@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -17,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * whatever version that event has in this store.
  */
 final class DeadlineImporter implements AutoCloseable {
+    /** The {@code after_event_id} of a deadline whose stream has no events. */
+    static final UUID NO_EVENT = new UUID(0, 0);
+
     private @Nullable DiskBackedQueue deferred;
     private long total;
     private long imported;
@@ -58,12 +62,23 @@ final class DeadlineImporter implements AutoCloseable {
         Map<StreamRef, RespValue.Dictionary> lastEvents =
                 StreamRef.lastEvents(
                         items.stream().map(item -> StreamRef.of(item.event())).toList(), link);
+        Set<StreamRef> neverWritten =
+                StreamRef.neverWritten(
+                        items.stream()
+                                .map(ImportBatch.Item::event)
+                                .filter(line -> NO_EVENT.equals(line.afterEventId()))
+                                .map(StreamRef::of)
+                                .toList(),
+                        link);
         List<ImportBatch.Item> sent = new ArrayList<>();
         List<List<Object>> commands = new ArrayList<>();
         for (ImportBatch.Item item : items) {
             EventLine line = item.event();
             RespValue.Dictionary last = lastEvents.get(StreamRef.of(line));
-            if (last == null
+            if (NO_EVENT.equals(line.afterEventId()) && neverWritten.contains(StreamRef.of(line))) {
+                sent.add(item);
+                commands.add(commandOf(line, "empty"));
+            } else if (last == null
                     || !UUID.fromString(last.text("event_id")).equals(line.afterEventId())
                     || last.text("event_name").equals(Erasure.ERASED_NAME)) {
                 skipped++;
@@ -86,7 +101,7 @@ final class DeadlineImporter implements AutoCloseable {
         }
     }
 
-    private static List<Object> commandOf(EventLine line, long version) {
+    private static List<Object> commandOf(EventLine line, Object version) {
         List<Object> command =
                 new ArrayList<>(
                         List.of(

@@ -163,12 +163,19 @@ final class ExportCommand extends RemoteCommand {
                 stream == null ? filter.prefix() : stream,
                 event ->
                         filter.matches(event)
-                                && (partition == null
-                                        || event.number("partition_id") == partitionId)
+                                && (partition == null || partitionOf(event, link) == partitionId)
                                 && (stream == null
                                         || (event.text("stream_id").equals(stream)
                                                 && event.text("partition_key")
                                                         .equalsIgnoreCase(key))));
+    }
+
+    /** The event of a pending deadline has a partition key, but no partition id yet. */
+    private static long partitionOf(RespValue.Dictionary event, ReconnectingClient link)
+            throws IOException {
+        return event.entries().containsKey("partition_id")
+                ? event.number("partition_id")
+                : ExportScanSpec.idOfPartition(link, event.text("partition_key"));
     }
 
     private String keyOf(StreamId base, ReconnectingClient link) throws IOException {

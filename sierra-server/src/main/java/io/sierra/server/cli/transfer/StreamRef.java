@@ -12,8 +12,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -104,6 +106,22 @@ record StreamRef(String name, @Nullable UUID partitionKey) {
             eventsOf(pages.next()).forEach(event -> last.put(stream, event));
         }
         return last;
+    }
+
+    /** Returns the streams that are known to have had no event, not even an expired one. */
+    static Set<StreamRef> neverWritten(List<StreamRef> streams, ReconnectingClient link)
+            throws IOException {
+        List<List<Object>> commands =
+                streams.stream().map(stream -> stream.command("ESLIFE")).toList();
+        var replies = link.callAll(commands, "NOPERM").iterator();
+        Set<StreamRef> found = new HashSet<>();
+        for (StreamRef stream : streams) {
+            if (replies.next() instanceof RespValue.Dictionary life
+                    && life.get("last_version") instanceof RespValue.Null) {
+                found.add(stream);
+            }
+        }
+        return found;
     }
 
     /** Builds a command that takes this stream, further arguments and the partition key. */

@@ -250,15 +250,67 @@ final class DeadlineTransferTest {
     }
 
     @Test
-    void deadlineOfAStreamWithoutEvents_isReportedOnlyIfItIsPending() throws IOException {
+    void deadlineOfAStreamWithoutEvents_isTransferredOnlyIfItIsPending() throws IOException {
         place("pending");
         place("paid");
         source.call("EAPPEND", "paid", "Paid");
         source.call("ETRIM", "pending", "KEEP", 0);
         source.call("ETRIM", "paid", "KEEP", 0);
 
-        assertThat(exportFrom("127.0.0.1:" + source.address().getPort(), directory.resolve("out")))
-                .contains("skipped 1 pending deadlines");
+        for (String stream : List.of("timer", "never", "written", "trimmed")) {
+            source.call("ELATER", "+1h", stream, "Due", "due");
+        }
+        source.call("ELATER", "never", "never");
+        source.call("EAPPEND", "written", "Noted");
+        source.call("EAPPEND", "trimmed", "Noted");
+        source.call("ETRIM", "trimmed", "KEEP", 0);
+        place("reused");
+        source.call("ETRIM", "reused", "ALL");
+        source.call("ELATER", "+1h", "reused", "Expired");
+
+        importFrom(export());
+
+        String[] fields = {"stream_id", "due", "event_id", "event_name", "payload"};
+        assertThat(pending(target, fields)).hasSize(3).isEqualTo(pending(source, fields));
+        for (String stream : List.of("pending", "reused", "timer")) {
+            assertThat(exportedDeadlines("--stream=" + stream)).containsExactly(stream);
+        }
+        assertThat(exportedDeadlines("--stream=written")).isEmpty();
+        assertThat(exportedDeadlines("--name=Due")).containsExactly("timer");
+        List<String> ofPartitions = new ArrayList<>(exportedDeadlines("--partition=0"));
+        ofPartitions.addAll(exportedDeadlines("--partition=1"));
+        assertThat(ofPartitions).containsExactlyInAnyOrder("pending", "reused", "timer");
+    }
+
+    @Test
+    void repeatedImport_revivesNoDeadlineOfAStreamWithoutEvents() throws IOException {
+        for (String stream : List.of("kept", "never", "erased", "deleted", "ended")) {
+            source.call("ELATER", "+1h", stream, "Due", "secret");
+        }
+        Path file = export();
+        importFrom(file);
+        target.call("ELATER", "never", "never");
+        target.call("EERASE", "erased", "-", "+");
+        target.call("ETRIM", "deleted", "ALL");
+        target.call("EAPPEND", "ended", "Noted");
+        target.call("ETRIM", "ended", "ALL");
+
+        importFrom(file);
+
+        assertThat(pending(target, "stream_id")).containsExactly("kept");
+    }
+
+    @Test
+    void deadlineThatFollowsTheErasureOfAnEarlierOne_survivesRepeatedImports() throws IOException {
+        source.call("ELATER", "+1h", "timer", "Due");
+        source.call("EERASE", "timer", "-", "+");
+        source.call("ELATER", "+1h", "timer", "Reminded");
+
+        Path file = export();
+        importFrom(file);
+        importFrom(file);
+
+        assertThat(pending(target, "event_name")).containsExactly("Reminded");
     }
 
     @Test
@@ -318,7 +370,7 @@ final class DeadlineTransferTest {
 
     private List<String> exportedDeadlines(String option) throws IOException {
         return Files.readAllLines(export(option)).stream()
-                .filter(line -> line.contains("deadline"))
+                .filter(line -> line.contains("deadline") && !line.contains("StreamTrimmed"))
                 .map(line -> line.split("\"", -1)[3])
                 .toList();
     }
