@@ -112,10 +112,10 @@ public final class BucketRecovery {
                 new BucketRecovery(
                         bucketId, partitioning, files, cacheBytes, random, quorum, damageListener);
         BucketSwap swap = new BucketSwap(files.device(), bucketId);
-        swap.complete();
-        swap.cleanUp();
         RecoveredBucket recovered;
         try {
+            swap.complete();
+            swap.cleanUp();
             recovered = recovery.recover(indexOptions, tombstones);
         } catch (RuntimeException e) {
             return new Bucket(bucketId, recovery.logs, recovery.notes, e, indexOptions);
