@@ -41,6 +41,7 @@ final class EventFile implements AutoCloseable {
     private final LineSyntax syntax;
     private final Set<String> notes = new LinkedHashSet<>();
     private final long lengthBytes;
+    private @Nullable IOException failure;
 
     /** The place of a record; {@code label} is the text before the number. */
     record Location(String label, long lineNumber) {
@@ -154,7 +155,15 @@ final class EventFile implements AutoCloseable {
         try {
             return lines.next();
         } catch (IOException e) {
-            throw unreadable(recordName + " " + (lines.completeLines() + 1), e);
+            failure = unreadable(recordName + " " + (lines.completeLines() + 1), e);
+            throw failure;
+        }
+    }
+
+    /** Throws the error that ended the reading before the end of the file, if there was one. */
+    void requireNoReadError() throws IOException {
+        if (failure != null) {
+            throw failure;
         }
     }
 

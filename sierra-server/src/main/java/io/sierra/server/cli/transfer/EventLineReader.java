@@ -269,11 +269,17 @@ final class EventLineReader {
         String problem =
                 "%s looks like a bytea value of PostgreSQL: %s; to store the text, add --bytea keep"
                         .formatted(field, isDoubled ? COPY_HINT : "add --bytea decode");
-        if (syntax.bytea() != null || (digits.startsWith("7b") && digits.endsWith("7d"))) {
+        if (syntax.bytea() != null
+                || (!mayBeDumped() && digits.startsWith("7b") && digits.endsWith("7d"))) {
             throw new BadLineException(problem);
         }
         notes.accept(problem);
         return data;
+    }
+
+    /** Returns true if the line has the fields of dump before 0.5.0, which wrote no sequence. */
+    private boolean mayBeDumped() {
+        return !syntax.isTable() && eventId != null && partitionKey != null;
     }
 
     private boolean isExported() {
@@ -339,8 +345,7 @@ final class EventLineReader {
         if (timestamp == null) {
             return null;
         }
-        // Earlier releases of dump wrote these fields, but no sequence.
-        boolean isDumped = streamVersion >= 0 && eventId != null && partitionKey != null;
+        boolean isDumped = streamVersion >= 0 && mayBeDumped();
         TimestampUnit unit =
                 isExported() || (isDumped && syntax.unit() == null)
                         ? TimestampUnit.MILLISECONDS

@@ -1,6 +1,7 @@
 package io.sierra.server.cli.transfer;
 
 import java.time.ZoneId;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -126,7 +127,11 @@ final class ImportOptions {
     }
 
     private Map<String, String> fieldsByColumn() {
-        Map<String, String> fields = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        Map<String, String> fields =
+                new TreeMap<>(
+                        Comparator.comparing(
+                                (String column) -> column.replace(' ', '_'),
+                                String.CASE_INSENSITIVE_ORDER));
         columns.forEach((field, column) -> fields.put(column, field));
         return fields;
     }

@@ -12,10 +12,11 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /** Reads a whole file without a server, and reports what would stop or harm its import. */
 final class ImportValidator {
-    /** The memory of the tables that find conflicts. A file that needs more takes more passes. */
+    /** The memory of the tables that find conflicts. Larger tables are built in slices. */
     static final long TABLE_BYTES = HeapPlan.CURRENT.heapBytes() / 4;
 
     private static final int MAX_NAMES = 1_000;
@@ -62,38 +63,18 @@ final class ImportValidator {
 
     /** Reports all problems to the log; invalid lines only if {@code isStrict}. */
     void validate(boolean isStrict, long tableBytes, LineCheck check) throws IOException {
-
-        Deque<Slice> pending = new ArrayDeque<>(List.of(new Slice(0, 1)));
-        while (!pending.isEmpty()) {
-            Slice slice = pending.remove();
-            boolean isFirst = slice.count == 1;
-            LineConflicts conflicts = new LineConflicts(options, keyRule, slice.index, slice.count);
-            // The suspects of a single stream cannot be divided.
-            long limit = slice.count < MAX_SLICES ? tableBytes : Long.MAX_VALUE;
-            long[] fitting = {1};
-            List<String> notes =
-                    read(
-                            isStrict && isFirst,
-                            (event, text, file) -> {
-                                if (isFirst) {
-                                    check.check(file.location(), event);
-                                    tally(event, text, file);
-                                }
-                                if (conflicts.sizeBytes() <= limit) {
-                                    conflicts.add(event, text, partitions);
-                                    fitting[0]++;
-                                }
-                            });
-            if (isFirst) {
-                notes.forEach(log::warn);
+        Deque<Slice> pending = new ArrayDeque<>();
+        try (SpilledHashes spilled = new SpilledHashes()) {
+            pending.addAll(scan(new Slice(0, 1), isStrict, tableBytes, check, spilled));
+            if (pending.isEmpty() || isFreeOfSuspects(pending, tableBytes, spilled)) {
+                pending.clear();
+            } else {
+                streams = 0;
+                gaps = 0;
             }
-            if (conflicts.sizeBytes() <= limit) {
-                report(conflicts);
-                continue;
-            }
-            int parts = (int) Math.max(2, events * 5 / 4 / fitting[0] + 1);
-            for (int i = 0; i < parts; i++) {
-                pending.add(new Slice(slice.index + i * slice.count, parts * slice.count));
+            while (!pending.isEmpty()) {
+                pending.addAll(
+                        scan(pending.remove(), /* isStrict= */ false, tableBytes, check, spilled));
             }
         }
         order.report(log);
@@ -106,7 +87,67 @@ final class ImportValidator {
                         + EventLineReader.COPY_HINT);
     }
 
-    private record Slice(int index, int count) {}
+    private record Slice(int index, int count) {
+        List<Slice> split(int parts) {
+            return IntStream.range(0, parts)
+                    .mapToObj(i -> new Slice(index + i * count, parts * count))
+                    .toList();
+        }
+    }
+
+    /** Reports the conflicts of a slice, or returns its parts if the slice does not fit. */
+    private List<Slice> scan(
+            Slice slice, boolean isStrict, long tableBytes, LineCheck check, SpilledHashes spilled)
+            throws IOException {
+        boolean isFirst = slice.count == 1;
+        LineConflicts conflicts = new LineConflicts(options, keyRule, slice.index, slice.count);
+        // The suspects of a single stream cannot be divided.
+        long limit = slice.count < MAX_SLICES ? tableBytes : Long.MAX_VALUE;
+        long[] fitting = {1};
+        List<String> notes =
+                read(
+                        isStrict,
+                        (event, text, file) -> {
+                            if (isFirst) {
+                                check.check(file.location(), event);
+                                tally(event, text, file);
+                            }
+                            if (conflicts.sizeBytes() <= limit) {
+                                conflicts.add(event, text, partitions);
+                                fitting[0]++;
+                            } else if (isFirst && !conflicts.hasSuspects()) {
+                                conflicts.spill(event, partitions, spilled);
+                            }
+                        });
+        if (isFirst) {
+            notes.forEach(log::warn);
+        }
+        if (conflicts.sizeBytes() <= limit) {
+            report(conflicts);
+            return List.of();
+        }
+        gaps += isFirst ? conflicts.gaps() : 0; // the spilled tables do not show these gaps
+        return slice.split((int) Math.max(2, events * 5 / 4 / fitting[0] + 1));
+    }
+
+    /** Counts streams and gaps from the hashes. Returns false if the file must be read again. */
+    private boolean isFreeOfSuspects(Iterable<Slice> slices, long tableBytes, SpilledHashes spilled)
+            throws IOException {
+        for (Slice slice : slices) {
+            LineConflicts conflicts = new LineConflicts(options, keyRule, slice.index, slice.count);
+            boolean isComplete =
+                    spilled.replay((hash, version) -> {
+                        if (conflicts.sizeBytes() <= tableBytes) {
+                            conflicts.addSpilled(hash, version);
+                        }
+                    });
+            if (!isComplete || conflicts.hasSuspects() || conflicts.sizeBytes() > tableBytes) {
+                return false;
+            }
+            report(conflicts);
+        }
+        return true;
+    }
 
     private void report(LineConflicts conflicts) throws IOException {
         streams += conflicts.streams();

@@ -52,6 +52,7 @@ final class ImportVerifier implements ScanMerger.Receiver {
         try (EventFile file = input.open()) {
             new ImportLineSelector(link, options, keyRule, prescan.tombstones(), log::warn)
                     .forEachBatch(file, log, this::compare);
+            file.requireNoReadError();
         }
         if (!ScanMerger.merge(scans, link, this) || !times.isTotal()) {
             log.warn(

@@ -25,6 +25,9 @@ final class LineConflicts {
 
     private static final long NONE = -2;
 
+    /** Replaces the version of a spilled hash that belongs to an event id. */
+    private static final long ID = -3;
+
     private final ImportOptions options;
     private final KeyRule keyRule;
     private final int slice;
@@ -41,6 +44,7 @@ final class LineConflicts {
     private final Long2LongHashMap lines = new Long2LongHashMap(NONE);
 
     private long gaps;
+    private boolean hasSpilled;
 
     LineConflicts(ImportOptions options, KeyRule keyRule, int slice, int slices) {
         this.options = options;
@@ -51,12 +55,14 @@ final class LineConflicts {
 
     /** Notes a line's stream and version; returns false if the version does not increase. */
     boolean advances(EventLine event) {
-        long stream = streamOf(event);
+        return advances(streamOf(event), versionOf(event));
+    }
+
+    private boolean advances(long stream, long version) {
         if (Math.floorMod(stream, slices) != slice) {
             return true;
         }
         long highest = known.get(stream);
-        long version = options.checksVersionOf(event) ? event.streamVersion() : -1;
         gaps += highest >= 0 && version > highest + 1 ? 1 : 0;
         known.put(stream, Math.max(highest, version));
         return version < 0 || version > highest;
@@ -68,10 +74,40 @@ final class LineConflicts {
             suspects.add(streamOf(event));
             suspects.add(repeatOf(event, text));
         }
-        long id = idOf(event, partitions);
+        addId(idOf(event, partitions));
+    }
+
+    private void addId(long id) {
         if (id != NONE && Math.floorMod(id, slices) == slice && !ids.add(id)) {
             suspects.add(id);
         }
+    }
+
+    /** Replaces {@link #add} once the tables are full. The first call also writes the tables. */
+    void spill(EventLine event, int partitions, SpilledHashes spilled) {
+        if (!hasSpilled) {
+            hasSpilled = true;
+            known.forEachLong(spilled::add);
+            ids.forEach(id -> spilled.add(id, ID));
+        }
+        spilled.add(streamOf(event), versionOf(event));
+        long id = idOf(event, partitions);
+        if (id != NONE) {
+            spilled.add(id, ID);
+        }
+    }
+
+    /** Takes a spilled entry, which can reveal a suspect but does not prepare a second pass. */
+    void addSpilled(long hash, long version) {
+        if (version == ID) {
+            addId(hash);
+        } else if (!advances(hash, version)) {
+            suspects.add(hash);
+        }
+    }
+
+    private long versionOf(EventLine event) {
+        return options.checksVersionOf(event) ? event.streamVersion() : -1;
     }
 
     /** Takes a line of the second pass; returns its conflict, or null if it has none. */

@@ -29,6 +29,8 @@ final class ImportFormatTest {
     private static final String JSON = "{\"a\":\"é\\n\"}";
 
     @TempDir private Path directory;
+    private final StringWriter summary = new StringWriter();
+    private int progressBars;
 
     /** Files of one event, with apostrophes for quotation marks, and their options. */
     @SuppressWarnings("StringConcatToTextBlock") // the line endings are under test
@@ -57,6 +59,10 @@ final class ImportFormatTest {
                         "id,name,type,timestamp,data\n"
                                 + "s,other,N,1714979289123,\\x7b2261223a22c3a95c6e227d\n",
                         "--map=stream=id,name=type,payload=data"),
+                List.of(
+                        "Stream,Name,Timestamp,Payload,Event ID\n"
+                                + "s,N,1714979289123,'{''a'':''é\\n''}',",
+                        "--map=event_id=Event ID"),
                 List.of(
                         "[\n"
                             + "  {'stream':'s',\n"
@@ -97,6 +103,10 @@ final class ImportFormatTest {
                 List.of("line 4: the row has 1 values", "stream,name\ns,'a\nb'\ns"),
                 List.of("neither JSON nor CSV", "order-1,Placed"),
                 List.of("line 3: name has no value", "sep=;\nstream;name\ns;"),
+                List.of(
+                        "--timestamps",
+                        "stream,name,timestamp,stream_version,event_id,partition_key\ns,N,1714979289,0,%1$s,%1$s"
+                                .formatted(new UUID(0, 1))),
                 List.of("not CSV", "stream,name\ns,'N"),
                 List.of("--timezone", "stream,name,timestamp\ns,N,2024-05-06 07:08:09"),
                 List.of(
@@ -162,6 +172,42 @@ final class ImportFormatTest {
                 .contains("line 603: version 0 of stream s299");
     }
 
+    @Test
+    void validFileThatExceedsTheTables_isReadOnce() throws IOException {
+        assertThat(validateLargeFile("")).startsWith("2,990 lines skip versions").hasLineCount(1);
+        assertThat(summary.toString()).startsWith("3,000 events in 10 streams");
+        assertThat(progressBars).as("one for validation, and one for the import").isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2_999})
+    void idReusedAfterTheTablesAreFull_isFound(int row) throws IOException {
+        assertThat(validateLargeFile("t,N,0," + new UUID(0, row)))
+                .contains("line 3002: line %d has the same event_id".formatted(row + 2));
+        assertThat(summary.toString()).startsWith("3,001 events in 11 streams, 1 invalid");
+    }
+
+    private String validateLargeFile(String lastRow) throws IOException {
+        String text =
+                IntStream.range(0, 3_000)
+                        .mapToObj(i -> "s%d,N,%d,%s\n".formatted(i % 10, i, new UUID(0, i)))
+                        .collect(
+                                Collectors.joining(
+                                        "", "stream,name,stream_version,event_id\n", lastRow));
+        return validate(List.of(text), /* tableBytes= */ 20_000, new ArrayList<>());
+    }
+
+    @Test
+    void dumpOfAnOlderRelease_keepsTextThatLooksLikeBytea() throws IOException {
+        List<EventLine> events = new ArrayList<>();
+        String line =
+                "{'stream':'s','name':'N','payload':'\\\\x7b7d','event_id':'%1$s','partition_key':'%1$s'}"
+                        .formatted(new UUID(0, 1));
+
+        assertThat(validate(List.of(line), Long.MAX_VALUE, events)).doesNotContain("line 1");
+        assertThat(events.getFirst().payload()).asString(UTF_8).isEqualTo("\\x7b7d");
+    }
+
     private String write(String text) throws IOException {
         return Files.writeString(directory.resolve("events"), text.replace('\'', '"')).toString();
     }
@@ -185,10 +231,15 @@ final class ImportFormatTest {
         PrintWriter err = new PrintWriter(text);
         ImportLog log =
                 new ImportLog(
-                        () -> new Progress(err, Progress.Unit.EVENTS, () -> false, () -> 0), err);
+                        () -> {
+                            progressBars++;
+                            return new Progress(err, Progress.Unit.EVENTS, () -> false, () -> 0);
+                        },
+                        err);
         try (ImportInput input = new ImportInput(write(file.getFirst()), options)) {
-            new ImportValidator(input, options, KeyRule.TAG, 1, log)
-                    .validate(true, tableBytes, (_, event) -> events.add(event));
+            ImportValidator validator = new ImportValidator(input, options, KeyRule.TAG, 1, log);
+            validator.validate(true, tableBytes, (_, event) -> events.add(event));
+            validator.print(new PrintWriter(summary));
         }
         return text.toString();
     }

@@ -144,6 +144,17 @@ final class TransferOrderTest {
                 .contains("differs in its payload", "differs in its timestamp");
     }
 
+    @Test
+    void verifyWithSkipBad_failsIfTheRestOfTheFileIsUnreadable() throws IOException {
+        server.importFrom(rows("s,,a"));
+
+        CommandLineResult run =
+                server.importFrom(rows("s,,a", "s,,\"b", "s,,c"), "--verify", "--skip-bad");
+
+        assertThat(run.err()).contains("cannot be read from line 3");
+        assertThat(run.exitCode()).isEqualTo(1);
+    }
+
     private String differences(Path file) {
         CommandLineResult run = server.importFrom(file, "--verify");
         assertThat(run.exitCode()).isEqualTo(1);
