@@ -48,7 +48,7 @@ final class TimeOrder {
     void report(ImportLog log) {
         log.warn(
                 late,
-                "lines are older than an earlier line (first: %s), so the feed will not replay the events in time order. Streams keep their order. Sort the file by time, as in ORDER BY timestamp, stream_version%s"
+                "lines are older than an earlier line (first: %s), so the feed will not replay the events in time order. Streams keep their order. Sort the file by time, as in ORDER BY timestamp, stream_version, unless times go back within a stream%s"
                         .formatted(
                                 firstLate,
                                 lacksTimes

@@ -155,7 +155,9 @@ final class ImportFormatTest {
                         "3 events in 2 streams",
                         "2024-01-01T00:00:00Z to 2024-01-03T00:00:00Z",
                         "2  A");
-        assertThat(run.err()).startsWith("1 lines are older").contains("line 4", "ORDER BY");
+        assertThat(run.err())
+                .startsWith("1 lines are older")
+                .contains("line 4", "ORDER BY", "unless times go back");
     }
 
     @ParameterizedTest
