@@ -24,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -126,6 +127,7 @@ final class SegmentScrubber {
         try (StoreFiles files = StoreFiles.open(directory)) {
             checkTwice(
                     files,
+                    store.buckets().get(suspect.bucketId()),
                     /* isThrottled= */ false,
                     check -> check.scrub(suspect.bucketId(), segmentNumber));
         } catch (CancellationException e) {
@@ -149,6 +151,7 @@ final class SegmentScrubber {
                 if (bucket.state() instanceof Bucket.Open) {
                     checkTwice(
                             files,
+                            bucket,
                             /* isThrottled= */ true,
                             check -> check.scrub(bucket.bucketId()));
                 }
@@ -175,13 +178,18 @@ final class SegmentScrubber {
     }
 
     /** Repeats a check that finds corruption, so that transient read errors are ignored. */
-    private void checkTwice(StoreFiles files, boolean isThrottled, Scrub scrub) throws IOException {
-        List<Finding> first = checkOnce(files, isThrottled, scrub);
+    private void checkTwice(StoreFiles files, Bucket bucket, boolean isThrottled, Scrub scrub)
+            throws IOException {
+        Bucket.State before = bucket.state();
+        BooleanSupplier isSwapped = () -> bucket.isSwappedSince(before);
+        List<Finding> first = checkOnce(files, new FindingCollector(isThrottled, isSwapped), scrub);
         if (first.isEmpty()) {
             return;
         }
         awaitRecheck();
-        Set<Finding> again = new HashSet<>(checkOnce(files, isThrottled, scrub));
+        Set<Finding> again =
+                new HashSet<>(
+                        checkOnce(files, new FindingCollector(isThrottled, isSwapped), scrub));
         for (Finding finding : first) {
             if (again.contains(finding)) {
                 takeOffline(finding);
@@ -201,9 +209,8 @@ final class SegmentScrubber {
     }
 
     /** Returns the corrupt frames found, and rebuilds corrupt indexes along the way. */
-    private List<Finding> checkOnce(StoreFiles files, boolean isThrottled, Scrub scrub)
+    private static List<Finding> checkOnce(StoreFiles files, FindingCollector pass, Scrub scrub)
             throws IOException {
-        FindingCollector pass = new FindingCollector(isThrottled);
         scrub.run(new StoreCheck(files, pass));
         return pass.corruptions;
     }
@@ -230,7 +237,13 @@ final class SegmentScrubber {
         final List<Finding> corruptions = new ArrayList<>();
         private final boolean isThrottled;
 
-        FindingCollector(boolean isThrottled) {
+        /**
+         * True once the check may be comparing files from before and after a partition's removal.
+         */
+        private final BooleanSupplier isSwapped;
+
+        FindingCollector(boolean isThrottled, BooleanSupplier isSwapped) {
+            this.isSwapped = isSwapped;
             this.isThrottled = isThrottled;
         }
 
@@ -246,6 +259,9 @@ final class SegmentScrubber {
 
         @Override
         public void found(Finding finding) {
+            if (isSwapped.getAsBoolean()) {
+                return;
+            }
             if (finding.kind() == Kind.DATA) {
                 corruptions.add(finding);
             } else if (finding.kind() == Kind.INDEX && isNew(finding)) {
@@ -263,6 +279,9 @@ final class SegmentScrubber {
 
         @Override
         public void badIndex(int bucketId, int firstSegment, int lastSegment) {
+            if (isSwapped.getAsBoolean()) {
+                return;
+            }
             try {
                 store.bucket(bucketId).rebuildIndex(firstSegment, lastSegment);
                 LOG.info(

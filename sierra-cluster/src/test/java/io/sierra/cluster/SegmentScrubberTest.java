@@ -10,7 +10,9 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.TestOptions;
+import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.PartitionRemoval;
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.read.PartitionFailedException;
@@ -26,6 +28,8 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -110,6 +114,35 @@ final class SegmentScrubberTest {
 
     private static List<Integer> failed(LocalNode node) {
         return IntStream.range(0, 4).filter(id -> node.failureOf(id) != null).boxed().toList();
+    }
+
+    @Test
+    void partitionRemovalDuringAPass_isNoFinding() throws Exception {
+        try (EventStore store = EventStore.open(directory, STORE)) {
+            Bucket bucket = store.buckets().getFirst();
+            BucketStore before = bucket.store();
+            SegmentScrubber scrubber =
+                    new SegmentScrubber(
+                            directory,
+                            store,
+                            new ScrubOptions(
+                                    Duration.ZERO, 150_000, Duration.ofHours(1), Duration.ZERO));
+            try {
+                while (scrubber.status().readBytes() == 0) {
+                    PollingSupport.pause();
+                }
+                bucket.startRemoval(Set.of(before.hasEvents(0) ? 0 : 2));
+                PartitionRemoval removal = Objects.requireNonNull(bucket.removal());
+                while (!removal.isDone() || scrubber.status().state().equals("running")) {
+                    var _ = removal.advance();
+                    PollingSupport.pause();
+                }
+            } finally {
+                scrubber.stop();
+            }
+            assertThat(bucket.store()).isNotSameAs(before);
+            assertThat(scrubber.status().findings()).isZero();
+        }
     }
 
     @Test

@@ -11,15 +11,22 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.backup.Backup;
+import io.sierra.storage.backup.BackupListener;
+import io.sierra.storage.backup.BackupManifest;
+import io.sierra.storage.backup.BackupTarget;
+import io.sierra.storage.backup.Restore;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.PartitionRemoval;
 import io.sierra.storage.bucket.ReplicatedLogs;
 import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.PartitionUnreachableException;
+import io.sierra.storage.read.ReadAhead;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.testing.IntegrationTest;
@@ -178,6 +185,21 @@ final class PartitionRemovalTest {
     }
 
     @Test
+    void hintFromBeforeTheRemoval_isNotReportedAsCorruption() throws IOException {
+        StreamId stream = StreamId.of("stream-1");
+        ReadAhead ahead = store.reader().readAhead();
+        ahead.streamVersion(stream, TestStore.key(MOVED));
+        ahead.streamVersion(StreamId.of("stream-0"), TestStore.key(KEPT));
+        ahead.fetch();
+        finish(start());
+        assertThatThrownBy(() ->
+                        store.reader()
+                                .streamVersion(
+                                        stream, TestStore.key(MOVED), moved.size(), ahead.hint(0)))
+                .isInstanceOf(PartitionUnreachableException.class);
+    }
+
+    @Test
     void removedPartition_canReturn_andLeaveAgain() throws IOException {
         List<EncodedEntry> entries = new ArrayList<>();
         while (entries.size() < bucket().lastLogIndex(MOVED)) {
@@ -208,6 +230,16 @@ final class PartitionRemovalTest {
     @Test
     void erasureDuringTheRemoval_isCompactedAfterwards() throws IOException {
         PartitionRemoval removal = start();
+        eraseKept();
+        compact();
+        finish(removal);
+        assertThat(TestStore.payloads(store, KEPT)).doesNotContainAnyElementsOf(kept);
+        compact();
+        assertThat(store.eraseStatus(null).waiting()).isZero();
+        assertThat(DiskContentSearcher.in(disk, "kept-")).isEmpty();
+    }
+
+    private void eraseKept() throws IOException {
         EraseOrder tombstone =
                 Objects.requireNonNull(
                         EraseOrder.of(
@@ -222,12 +254,66 @@ final class PartitionRemovalTest {
                                 /* user= */ null));
         stage(tombstone.partitionKey(), tombstone.event());
         commit(KEPT);
-        compact();
+    }
+
+    private BackupManifest backUp(MemoryDevice target, BackupListener listener) throws IOException {
+        now = now.plusSeconds(1);
+        try (BackupTarget backups = BackupTarget.openOrCreate(target, store.meta().storeId())) {
+            return Backup.make(StoreFiles.open(disk), backups, listener, () -> now).manifest();
+        }
+    }
+
+    private static MemoryDevice restore(MemoryDevice target, BackupManifest backup)
+            throws IOException {
+        MemoryDevice restored = new MemoryDevice();
+        Restore.restore(BackupTarget.open(target), backup, restored, BackupListener.NONE);
+        assertThat(CheckFindingRecorder.ofVerify(restored).findings).isEmpty();
+        return restored;
+    }
+
+    @Test
+    void restoreFromBeforeTheRemoval_appliesLaterErasures() throws IOException {
+        MemoryDevice target = new MemoryDevice();
+        BackupManifest before = backUp(target, BackupListener.NONE);
+        finish(start());
+        eraseKept();
+        var _ = append(KEPT, "later");
+        close();
+        open();
+        var _ = backUp(target, BackupListener.NONE);
+
+        MemoryDevice restored = restore(target, before);
+        assertThat(DiskContentSearcher.in(restored, "kept-")).isEmpty();
+        assertThat(DiskContentSearcher.in(restored, "moved-")).isNotEmpty();
+    }
+
+    @Test
+    void backupDuringTheSwap_fails_andDoesNotAffectTheNextBackup() throws IOException {
+        MemoryDevice target = new MemoryDevice();
+        PartitionRemoval removal = start();
+        BackupListener swapping =
+                new BackupListener() {
+                    @Override
+                    public void read(long lengthBytes) {
+                        step(removal);
+                    }
+                };
+        assertThatThrownBy(() -> backUp(target, swapping))
+                .hasMessageContaining("run the backup again");
+
+        MemoryDevice restored = restore(target, backUp(target, BackupListener.NONE));
+        assertThat(DiskContentSearcher.in(restored, "kept-")).isNotEmpty();
+        assertThat(DiskContentSearcher.in(restored, "moved-")).isEmpty();
+    }
+
+    @Test
+    void fullDiskAtTheStart_doesNotPauseCompactionForever() throws IOException {
+        disk.setUsableBytes(0);
+        PartitionRemoval removal = start();
+        IntStream.range(0, 100).forEach(_ -> step(removal));
         finish(removal);
-        assertThat(TestStore.payloads(store, KEPT)).doesNotContainAnyElementsOf(kept);
-        compact();
-        assertThat(store.eraseStatus(null).waiting()).isZero();
-        assertThat(DiskContentSearcher.in(disk, "kept-")).isEmpty();
+        disk.setUsableBytes(1L << 40);
+        assertThat(TestStore.payloads(store, MOVED)).isEqualTo(moved);
     }
 
     private void compact() throws IOException {

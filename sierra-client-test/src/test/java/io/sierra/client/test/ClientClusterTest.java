@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.client.Appended;
 import io.sierra.client.SierraClient;
+import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.version.ExpectedVersion;
@@ -111,9 +112,9 @@ class ClientClusterTest {
         }
     }
 
-    private static boolean hasServedAScan(RealCluster cluster, int node) {
+    private static boolean hasServed(RealCluster cluster, int node, String command) {
         try (RespClient operator = cluster.connect(node)) {
-            return operator.call("INFO", "commandstats").contains("cmdstat_escan");
+            return operator.call("INFO", "commandstats").contains("cmdstat_" + command);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -163,13 +164,24 @@ class ClientClusterTest {
                             "a discovered node serves reads",
                             () -> {
                                 appendAndRead(client);
-                                return hasServedAScan(cluster, leader)
+                                return hasServed(cluster, leader, "escan")
                                         && misleading.connections.get() > 0;
                             });
                     appendAndRead(client);
+                    TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
+                    Appended last = orders.append("s", ExpectedVersion.any(), PLACED);
+                    for (int i = 0; i < 6; i++) {
+                        try (Subscription subscription =
+                                orders.follow().stream("s", 0).start(_ -> {})) {
+                            assertThat(subscription.awaitPast(last, Duration.ofMinutes(1)))
+                                    .isTrue();
+                        }
+                    }
+                    assertThat(hasServed(cluster, 0, "esub")).isTrue();
+                    assertThat(hasServed(cluster, leader, "esub")).isFalse();
                     cluster.stop(0);
                     appendAndRead(client);
-                    assertThat(hasServedAScan(cluster, hidden)).isFalse();
+                    assertThat(hasServed(cluster, hidden, "escan")).isFalse();
                 }
             }
         }

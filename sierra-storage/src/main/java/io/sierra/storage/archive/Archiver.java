@@ -378,9 +378,9 @@ public final class Archiver implements AutoCloseable {
                                 device.describe(path),
                                 due.end.fileOffset)
                         : List.of(device.describe(path) + " is missing");
-        if (!store.buckets()
+        if (store.buckets()
                 .get(due.segment.bucketId())
-                .read(() -> openBuckets().contains(due.bucket))) {
+                .isSwappedSince(new Bucket.Open(due.bucket))) {
             return; // the bucket's files were swapped during the check
         }
         if (!found.isEmpty()) {

@@ -1,6 +1,7 @@
 package io.sierra.storage.backup;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.Features;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.TombstoneReplayer.Snapshot;
 import io.sierra.storage.backup.TombstoneReplayer.Tombstone;
@@ -159,8 +160,11 @@ final class LaterTombstoneScanner {
             throws IOException {
         Map<Integer, Long> ends = new HashMap<>();
         later.partitions().forEach(end -> ends.put(end.partitionId(), end.lastSequence()));
+        // A cluster node deletes the partitions that have moved to other nodes.
+        boolean isReplica = later.store().features().contains(Features.REPLICAS);
         boolean isShorter =
                 lastSequences.entrySet().stream()
+                        .filter(last -> !isReplica || ends.getOrDefault(last.getKey(), -1L) >= 0)
                         .anyMatch(last -> ends.getOrDefault(last.getKey(), -1L) < last.getValue());
         for (LocatedFingerprint their : theirs.values()) {
             LocatedFingerprint our = ours.get(their.position.partitionId);

@@ -379,6 +379,17 @@ public final class Bucket implements AutoCloseable {
         }
     }
 
+    /** Returns true if a removal has replaced the given store. Waits for a swap in progress. */
+    @Internal
+    public boolean isSwappedSince(State before) {
+        swapping.readLock().lock();
+        try {
+            return before instanceof Open && !before.equals(state);
+        } finally {
+            swapping.readLock().unlock();
+        }
+    }
+
     /** Returns the action's result, or false if a long read prevents the action. */
     boolean runWithoutReaders(BooleanSupplier action) {
         try {

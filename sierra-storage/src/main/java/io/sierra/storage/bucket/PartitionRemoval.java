@@ -29,7 +29,7 @@ public final class PartitionRemoval {
 
     private static final long MAX_REMAINDER_BYTES = 32L << 20;
     private static final long POLL_MILLIS = 50;
-    private static final int MAX_SWAP_ATTEMPTS = 60;
+    private static final int MAX_ATTEMPTS = 60;
 
     /** The background thread owns the copy in all phases but {@code CAUGHT_UP}. */
     private enum Phase {
@@ -53,7 +53,7 @@ public final class PartitionRemoval {
     private BucketStatus target;
 
     private int rounds;
-    private int swapAttempts;
+    private int attempts;
 
     PartitionRemoval(
             Bucket bucket, RecoveredBucket recovered, IndexOptions options, Set<Integer> removed) {
@@ -113,7 +113,7 @@ public final class PartitionRemoval {
             if (remainder < Math.min(rounds * REMAINDER_BYTES, MAX_REMAINDER_BYTES)) {
                 store.write();
                 store.sync();
-                if (++swapAttempts > MAX_SWAP_ATTEMPTS) {
+                if (++attempts > MAX_ATTEMPTS) {
                     throw new IOException("long reads keep the files in use");
                 }
                 return !store.waitsForRoom() && bucket.runWithoutReaders(() -> swapFiles(store));
@@ -128,6 +128,8 @@ public final class PartitionRemoval {
                 staged.rewind();
                 phase.set(Phase.COPYING);
                 task.request();
+            } else if (++attempts > MAX_ATTEMPTS) {
+                throw new IOException("no new segment can be started");
             }
         } catch (IOException e) {
             abort(String.valueOf(e.getMessage()));

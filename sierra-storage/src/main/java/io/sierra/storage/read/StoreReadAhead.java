@@ -100,7 +100,13 @@ final class StoreReadAhead implements ReadAhead {
 
     private void fetch(int bucketId, Prefetch wanted) {
         try {
-            buckets.of(/* partitionId= */ bucketId).prefetch(wanted);
+            var _ =
+                    buckets.read(
+                            bucketId,
+                            () -> {
+                                buckets.of(/* partitionId= */ bucketId).prefetch(wanted);
+                                return wanted;
+                            });
         } catch (IOException _) {
             return; // the bucket is not open; the actual read reports that
         }

@@ -241,10 +241,10 @@ public final class StoreReader implements EventReader {
         @Nullable IOException failure = null;
         try {
             result = buckets.read(partitionId, read);
-            requireStored(partitionId, watermark);
         } catch (IOException e) {
             failure = e;
         }
+        requireStored(partitionId, watermark);
         String now = offlineReason.apply(partitionId);
         if (before == null && now != null) {
             throw new PartitionFailedException(partitionId, now, failure);

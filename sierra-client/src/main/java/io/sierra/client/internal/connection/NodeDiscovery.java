@@ -4,6 +4,8 @@ import io.sierra.client.internal.Published;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespValue;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -116,18 +118,40 @@ final class NodeDiscovery {
                         probe(used);
                     }
                     NodeAddress address =
-                            node.isUp() && !node.address().isEmpty()
-                                    ? NodeAddress.parse(node.address())
+                            node.isUp() && !configured.containsKey(index)
+                                    ? usable(node.address(), listed)
                                     : null;
-                    if (address != null
-                            && !listed.contains(address)
-                            && !configured.containsKey(index)) {
+                    if (address != null && !listed.contains(address)) {
                         connector.processes().put(address, node.process());
                         if (!address.equals(advertised.get(index))) {
                             probe(address);
                         }
                     }
                 });
+    }
+
+    /**
+     * Parses an advertised address. Returns null if it is invalid, or if it would send the password
+     * for a remote cluster to the client's own host.
+     */
+    static @Nullable NodeAddress usable(String advertised, List<NodeAddress> listed) {
+        try {
+            NodeAddress address = NodeAddress.parse(advertised);
+            return isLocal(address) && listed.stream().noneMatch(NodeDiscovery::isLocal)
+                    ? null
+                    : address;
+        } catch (IllegalArgumentException e) {
+            return null;
+        }
+    }
+
+    private static boolean isLocal(NodeAddress address) {
+        try {
+            InetAddress host = InetAddress.getByName(address.host());
+            return host.isLoopbackAddress() || host.isAnyLocalAddress();
+        } catch (UnknownHostException e) {
+            return false;
+        }
     }
 
     private boolean fetchMap(NodeAddress address) {

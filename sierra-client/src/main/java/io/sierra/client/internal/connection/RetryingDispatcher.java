@@ -137,9 +137,13 @@ public final class RetryingDispatcher implements AutoCloseable {
         return new Route(partitions, leaders, newSession(node, leaders));
     }
 
-    /** Returns the listed addresses, followed by those of the discovered nodes. */
+    /**
+     * Returns the listed addresses, and also the discovered addresses if no listed node is
+     * reachable. With one listed address, a handler thus reads from the node that delivered its
+     * event, or from the leader.
+     */
     public List<NodeAddress> addresses() {
-        return discovery.addresses();
+        return connector.unreachable().isAnyListedNodeReachable() ? nodes : discovery.addresses();
     }
 
     /** Records which node has answered at an address; -1 for a single server. */
@@ -369,7 +373,7 @@ public final class RetryingDispatcher implements AutoCloseable {
         if (code.equals("ACTORSTOPPED") || now - call.firstRejectedNanos > FAILOVER_AFTER_NANOS) {
             call.firstRejectedNanos = 0;
             route.leaders().forget(session);
-            failOver(session);
+            failOver(session, discovery.addresses());
         }
     }
 
@@ -495,15 +499,14 @@ public final class RetryingDispatcher implements AutoCloseable {
                         "lost the connection to {0}: {1}",
                         session.node,
                         reason.getMessage());
-                failOver(session);
+                failOver(session, addresses());
                 sessions.remove(session);
             }
         });
     }
 
     /** Routes new calls to the next node. Calls in flight may still get their replies. */
-    private void failOver(NodeSession session) {
-        List<NodeAddress> all = addresses();
+    private void failOver(NodeSession session, List<NodeAddress> all) {
         replace(session, all.get((all.indexOf(session.node) + 1) % all.size()));
     }
 

@@ -41,7 +41,7 @@ public final class UnreachableNodeTracker {
 
     /** Records an attempt. Synchronized, because each connecting thread must see its own update. */
     private synchronized void update(NodeAddress node, @Nullable IOException reason) {
-        boolean wasStoreLost = reasons.size() == nodes.size() && reachable.isEmpty();
+        boolean wasStoreLost = !isAnyListedNodeReachable() && reachable.isEmpty();
         Map<NodeAddress, IOException> next = new LinkedHashMap<>(reasons);
         if (nodes.contains(node)) {
             next.compute(node, (same, before) -> reason);
@@ -57,6 +57,10 @@ public final class UnreachableNodeTracker {
         } else if (wasStoreLost && !isStoreLost) {
             LOG.log(Level.INFO, "reconnected to the store at {0}", node);
         }
+    }
+
+    boolean isAnyListedNodeReachable() {
+        return reasons.size() < nodes.size();
     }
 
     /** Returns true if every node rejected the login, so that retrying is pointless. */

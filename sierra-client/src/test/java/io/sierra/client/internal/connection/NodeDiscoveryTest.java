@@ -1,0 +1,26 @@
+package io.sierra.client.internal.connection;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class NodeDiscoveryTest {
+    private static final NodeAddress REMOTE = NodeAddress.parse("192.0.2.1");
+    private static final NodeAddress LOCAL = NodeAddress.parse("127.0.0.1");
+
+    @Test
+    void localAddress_isUsedOnlyForALocalCluster() {
+        for (String address : List.of("127.0.0.1:9091", "0.0.0.0:9091", "[::1]:9091")) {
+            assertThat(NodeDiscovery.usable(address, List.of(REMOTE))).isNull();
+            assertThat(NodeDiscovery.usable(address, List.of(LOCAL))).hasToString(address);
+        }
+        assertThat(NodeDiscovery.usable("192.0.2.2", List.of(REMOTE))).isNotNull();
+    }
+
+    @Test
+    void invalidAddress_isIgnored() {
+        assertThat(NodeDiscovery.usable("", List.of(LOCAL))).isNull();
+        assertThat(NodeDiscovery.usable("127.0.0.1:0", List.of(LOCAL))).isNull();
+    }
+}
