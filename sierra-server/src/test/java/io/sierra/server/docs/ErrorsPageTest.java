@@ -31,7 +31,7 @@ final class ErrorsPageTest {
     /** Words in capitals that start a message but are no error codes. */
     private static final Set<String> NOT_CODES =
             Set.of(
-                    "BACKOFF DAYS EMAPPEND ENCRYPTED ERASURES EREAD ERETAIN ETRIM FIELDS FILTERVERSION FROM IDMP JSON MATCH MAXDELIVERIES NAME PRIVATE REV RSA TLS UUID VERSION WINDOW YAML"
+                    "BACKOFF DAYS EMAPPEND ENCRYPTED ERASURES EREAD ERETAIN ETRIM FIELDS FILTERVERSION FORMAT FRACTION FROM IDMP JSON MATCH MAXDELIVERIES NAME PRIVATE REV RSA TLS UUID VERSION WINDOW YAML"
                             .split(" ", -1));
 
     @Test

@@ -132,8 +132,8 @@ class CommandRepliesTest {
 
     @Test
     void find_ignoresCaseAndResolvesSubcommands() {
-        assertThat(Objects.requireNonNull(table.find("eGet")).acceptsCount(2)).isTrue();
-        assertThat(Objects.requireNonNull(table.find("eget")).acceptsCount(3)).isFalse();
+        assertThat(Objects.requireNonNull(table.find("eChO")).acceptsCount(2)).isTrue();
+        assertThat(Objects.requireNonNull(table.find("echo")).acceptsCount(3)).isFalse();
         assertThat(Objects.requireNonNull(table.find("eappend")).acceptsCount(9)).isTrue();
         assertThat(Objects.requireNonNull(table.find("eappend")).acceptsCount(2)).isFalse();
         assertThat(table.find("client|id")).isNotNull();
