@@ -80,9 +80,7 @@ nav:
       - develop/unique-values.md
       - develop/reading-events.md
       - develop/subscriptions.md
-      - develop/pub-sub.md
       - develop/feed.md
-      - develop/polling.md
       - develop/read-models.md
       - develop/consumer-groups.md
       - develop/deadlines.md
@@ -134,7 +132,6 @@ nav:
       - Problems:
           - operate/troubleshooting.md
           - operate/corruption.md
-          - operate/repair.md
           - operate/data-loss.md
   - Reference:
       - Commands:

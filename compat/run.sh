@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Tries the commands for streams with tests that others have written for Redis, and beside Redis itself. The parts that
-# are named, or all; docs/reference/redis-compatibility.md has their results.
+# are named, or all; docs/reference/redis-compatibility.md describes them.
 #
 #   replies    the commands of commands.txt, here and on Redis 8.8 (REDIS_SERVER is its program)
 #   redis-py   its tests of streams, as they are
