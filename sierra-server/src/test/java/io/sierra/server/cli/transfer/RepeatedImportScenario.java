@@ -71,7 +71,7 @@ final class RepeatedImportScenario {
                 importUpTo(file, random.nextInt(lines.size()));
                 useStore();
             }
-            importUpTo(file, lines.size());
+            importUpTo(file, files.get(file).size()); // a refused import shortens the file
             useStore();
         }
     }
