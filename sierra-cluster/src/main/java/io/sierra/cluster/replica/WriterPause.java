@@ -1,5 +1,6 @@
 package io.sierra.cluster.replica;
 
+import io.sierra.cluster.transport.SendRound;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -58,6 +59,7 @@ public final class WriterPause {
                 onPaused.accept(List.copyOf(led));
             }
         }
+        SendRound.flush(); // the pause ends only after the coordinator has received the report
         try {
             var _ = end.await(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException _) {

@@ -35,6 +35,10 @@ public final class SendRound {
         return round.isOpen;
     }
 
+    static boolean hasPendingMessages() {
+        return !OF_THREAD.get().links.isEmpty();
+    }
+
     /** Sends the batched messages, and continues batching. */
     public static void flush() {
         List<PeerLink> links = OF_THREAD.get().links;

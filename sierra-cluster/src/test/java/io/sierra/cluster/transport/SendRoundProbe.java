@@ -1,0 +1,35 @@
+package io.sierra.cluster.transport;
+
+/** Lets tests in other packages observe the current thread's {@link SendRound}. */
+public final class SendRoundProbe implements PeerLink.Owner {
+    /** Queues a message on a link that has no connection. */
+    public boolean queueMessage() {
+        PeerId id = PeerId.ofThisProcess(1);
+        return new PeerLink(id.toAddress(), id, this).offer(new byte[1]);
+    }
+
+    public boolean awaitsFlush() {
+        return SendRound.hasPendingMessages();
+    }
+
+    @Override
+    public PeerLink.Hello hello() {
+        return PeerLink.Hello.NONE;
+    }
+
+    @Override
+    public boolean isConnected(PeerLink link) {
+        return false;
+    }
+
+    @Override
+    public void send(PeerLink link, byte[] array, int length) {}
+
+    @Override
+    public boolean onHello(PeerLink link, byte[] hello) {
+        return true;
+    }
+
+    @Override
+    public void onMessage(PeerLink link, byte[] message) {}
+}
