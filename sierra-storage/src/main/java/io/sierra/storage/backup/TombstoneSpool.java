@@ -11,6 +11,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -18,6 +19,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -96,7 +98,12 @@ final class TombstoneSpool implements Closeable {
     private final Device device;
     private final int shardRecords;
     private final Set<Block> accepted = new LinkedHashSet<>();
+
+    /** The accepted blocks that {@link #sharded} lacks. */
+    private final Queue<Block> unsharded = new ArrayDeque<>();
+
     private @Nullable DeviceFile file;
+    private @Nullable ShardedFile sharded;
     private long size;
     private long records;
     private long erasures;
@@ -139,7 +146,11 @@ final class TombstoneSpool implements Closeable {
     }
 
     void accept(Selection selection) {
-        accepted.addAll(selection.blocks);
+        for (Block block : selection.blocks) {
+            if (accepted.add(block)) {
+                unsharded.add(block);
+            }
+        }
     }
 
     int shards() {
@@ -154,24 +165,58 @@ final class TombstoneSpool implements Closeable {
     /** Reads a shard in the order of acceptance. Several backups may contain the same record. */
     void read(int shard, int shards, Consumer<Tombstone> tombstones, Consumer<Snapshot> snapshots)
             throws IOException {
-        for (Block block : accepted) {
-            ByteBuffer in = ByteBuffer.allocate(block.length);
-            if (Objects.requireNonNull(file).read(in, block.offset) < block.length) {
-                throw new IOException(device.describe(PATH) + " was truncated during the restore");
+        shardedInto(shards)
+                .read(
+                        shard,
+                        in -> {
+                            while (in.hasRemaining()) {
+                                int partitionId = in.getInt();
+                                long sequence = in.getLong();
+                                byte[] body = DeltaRecords.bytes(in, in.getInt());
+                                if (sequence == SNAPSHOT) {
+                                    snapshots.accept(snapshot(partitionId, ByteBuffer.wrap(body)));
+                                } else {
+                                    tombstones.accept(tombstone(partitionId, sequence, body));
+                                }
+                            }
+                        });
+    }
+
+    private ShardedFile shardedInto(int shards) throws IOException {
+        if (sharded == null || sharded.shardCount() != shards) {
+            deleteShards();
+            sharded = new ShardedFile(device, PATH + "-by-shard", shards);
+            unsharded.clear();
+            unsharded.addAll(accepted);
+        }
+        while (!unsharded.isEmpty()) {
+            distribute(unsharded.remove(), sharded);
+        }
+        return sharded;
+    }
+
+    /** Copies the valid records of a block, without their hashes. */
+    private void distribute(Block block, ShardedFile target) throws IOException {
+        ByteBuffer in =
+                ShardedFile.readFully(Objects.requireNonNull(file), block.offset, block.length);
+        while (in.hasRemaining()) {
+            int hash = in.getInt();
+            int start = in.position();
+            long end = block.replacedFrom.getOrDefault(in.getInt(), Long.MAX_VALUE);
+            long sequence = in.getLong();
+            int bodyBytes = in.getInt();
+            in.position(in.position() + bodyBytes);
+            if (sequence == SNAPSHOT || sequence < end) {
+                target.add(hash, in.array(), start, in.position() - start);
             }
-            for (in.flip(); in.hasRemaining(); ) {
-                // The multiplication spreads similar names over any number of shards.
-                boolean isWanted = ((in.getInt() * 0x9E3779B9) >>> 8) % shards == shard;
-                int partitionId = in.getInt();
-                long sequence = in.getLong();
-                byte[] body = DeltaRecords.bytes(in, in.getInt());
-                long end = block.replacedFrom.getOrDefault(partitionId, Long.MAX_VALUE);
-                if (isWanted && sequence == SNAPSHOT) {
-                    snapshots.accept(snapshot(partitionId, ByteBuffer.wrap(body)));
-                } else if (isWanted && sequence < end) {
-                    tombstones.accept(tombstone(partitionId, sequence, body));
-                }
-            }
+        }
+    }
+
+    private void deleteShards() throws IOException {
+        ShardedFile old = sharded;
+        sharded = null;
+        if (old != null) {
+            old.close();
         }
     }
 
@@ -192,6 +237,7 @@ final class TombstoneSpool implements Closeable {
 
     @Override
     public void close() throws IOException {
+        deleteShards();
         if (file != null) {
             file.close();
             file = null;
