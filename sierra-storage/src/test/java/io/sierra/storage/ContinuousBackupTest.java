@@ -573,6 +573,23 @@ final class ContinuousBackupTest {
     }
 
     @Test
+    void hangingFold_isOverdueAfterADay() throws IOException {
+        Follower follower = new Follower();
+        follower.run();
+        pass(Duration.ofHours(1));
+        List<Runnable> hanging = new ArrayList<>();
+        assertThat(follower.backup.maintain(hanging::add, BackupListener.NONE)).isTrue();
+        pass(Duration.ofHours(23));
+        assertThat(follower.backup.isMaintenanceOverdue()).isFalse();
+        pass(Duration.ofHours(1));
+        assertThat(follower.backup.isMaintenanceOverdue()).isTrue();
+
+        hanging.getFirst().run();
+        follower.run();
+        assertThat(follower.backup.isMaintenanceOverdue()).isFalse();
+    }
+
+    @Test
     void targetThatRejectsDeltas_isStillPruned() throws IOException {
         foldBytes = OptionalLong.of(1);
         new Follower().run();

@@ -27,6 +27,9 @@ public final class ContinuousBackup {
     private static final long CHECK_INTERVAL_MILLIS = TimeUnit.HOURS.toMillis(1);
     private static final long RETRY_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
+    /** Long, because the first run verifies the checksums of the whole base. */
+    private static final long MAX_RUN_MILLIS = TimeUnit.DAYS.toMillis(1);
+
     private final TargetLocation location;
 
     /** An unlocked view, which holds no resources. */
@@ -41,6 +44,7 @@ public final class ContinuousBackup {
     private @Nullable Tail tail;
 
     private @Nullable FutureTask<Boolean> running;
+    private long runningSinceMillis;
     private String damagedBase = "";
 
     /**
@@ -264,6 +268,7 @@ public final class ContinuousBackup {
             Delta checkpoint = tail.chain.checkpoint();
             Delta last = tail.chain.last();
             nextMaintenanceMillis = clock.millis() + CHECK_INTERVAL_MILLIS;
+            runningSinceMillis = clock.millis();
             running =
                     new FutureTask<>(() -> {
                         maintenance.run(checkpoint, last);
@@ -297,8 +302,9 @@ public final class ContinuousBackup {
         failingSinceMillis = Math.min(failingSinceMillis, millis);
     }
 
-    /** Returns true if checks, folds or pruning have been failing for an hour. */
+    /** Returns true if checks, folds or pruning have been failing for an hour, or hang. */
     public boolean isMaintenanceOverdue() {
-        return failingSinceMillis <= clock.millis() - CHECK_INTERVAL_MILLIS;
+        return failingSinceMillis <= clock.millis() - CHECK_INTERVAL_MILLIS
+                || (running != null && runningSinceMillis <= clock.millis() - MAX_RUN_MILLIS);
     }
 }
