@@ -153,7 +153,8 @@ final class PerPeerMessageBundler extends BaseBundler {
             if (!hasWarned) {
                 hasWarned = true;
                 LOG.warn(
-                        "cannot send to {}; check that it has the same cluster key: {}",
+                        "cannot send to {}, which has either stopped or has another cluster key:"
+                                + " {}",
                         destination,
                         problem.toString());
             }

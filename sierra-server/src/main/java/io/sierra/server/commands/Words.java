@@ -324,7 +324,7 @@ public final class Words {
     /** Returns an error suffix with examples of valid partition keys. */
     private String keyExamples() {
         return " (such as partition_key in the reply to an append)"
-                + (keyRule == KeyRule.TAG ? " or a tag (such as {order-1})" : "");
+                + (keyRule == KeyRule.TAG ? " or a tag (such as {1} for order-{1})" : "");
     }
 
     /** Returns the client's validated partition key or, if that is null, the stream's default. */

@@ -15,7 +15,8 @@ import java.util.Set;
 /** Parses space-separated command lines into requests, for tests. */
 public final class Requests {
     public static final String ABOUT_KEYS =
-            " (such as partition_key in the reply to an append) or a tag (such as {order-1})";
+            " (such as partition_key in the reply to an append) or a tag (such as {1} for"
+                    + " order-{1})";
 
     public static final String ABOUT_UUIDS = " (such as 550e8400-e29b-41d4-a716-446655440000)";
 
