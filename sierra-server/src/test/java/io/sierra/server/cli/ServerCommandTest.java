@@ -217,6 +217,7 @@ final class ServerCommandTest {
                 "restore",
                 "repair",
                 "reindex",
+                "find",
                 "dump",
                 "stats",
                 "cluster",

@@ -26,6 +26,8 @@ final class CompressedFile implements DeviceFile {
     /** Callers often read a frame's header and body separately. */
     private RecordDecoder.@Nullable Frame lastFrame;
 
+    private boolean hasReplacedBytes;
+
     CompressedFile(DeviceFile file, @Nullable DeviceFile uncached, CompressedSegment segment) {
         this.file = file;
         this.uncached = uncached == null ? file : uncached;
@@ -72,7 +74,7 @@ final class CompressedFile implements DeviceFile {
             byte[] header =
                     segment.readMetadata(this::readCached, 0, length, head.segmentHeaderChecksum());
             if (header == null) {
-                fill(target, length - offset, CORRUPT);
+                fillCorrupt(target, length - offset);
             } else {
                 copy(
                         new RecordDecoder.Frame(0, length, MemorySegment.ofArray(header)),
@@ -85,13 +87,13 @@ final class CompressedFile implements DeviceFile {
             CompressedReader.Group group = reader.groupAt(offset);
             if (group == null) {
                 long rest = CompressedHead.GROUP_BYTES - offset % CompressedHead.GROUP_BYTES;
-                fill(target, Math.min(rest, head.dataEnd() - offset), CORRUPT);
+                fillCorrupt(target, Math.min(rest, head.dataEnd() - offset));
             } else if (group.isVerbatim()) {
                 readVerbatim(group, target, offset);
             } else {
                 lastFrame = reader.frameAt(group, offset);
                 if (lastFrame == null) {
-                    fill(target, Math.min(reader.corruptEnd(), group.end()) - offset, CORRUPT);
+                    fillCorrupt(target, Math.min(reader.corruptEnd(), group.end()) - offset);
                 }
             }
         }
@@ -111,7 +113,7 @@ final class CompressedFile implements DeviceFile {
                                 Math.min(target.remaining(), FileWindow.CHUNK_BYTES));
         ByteBuffer part = target.slice(target.position(), length);
         if (!readGroup(part, start)) {
-            fill(part, length, CORRUPT);
+            fillCorrupt(part, length);
         }
         target.position(target.position() + length);
     }
@@ -121,10 +123,20 @@ final class CompressedFile implements DeviceFile {
         target.put(frame.bytes().asSlice(offset - frame.start(), length).asByteBuffer());
     }
 
+    private void fillCorrupt(ByteBuffer target, long maxBytes) {
+        hasReplacedBytes = true;
+        fill(target, maxBytes, CORRUPT);
+    }
+
     private static void fill(ByteBuffer target, long maxBytes, byte value) {
         int length = (int) Math.min(maxBytes, target.remaining());
         MemorySegment.ofBuffer(target).asSlice(0, length).fill(value);
         target.position(target.position() + length);
+    }
+
+    @Override
+    public boolean hasReplacedBytes() {
+        return hasReplacedBytes;
     }
 
     @Override

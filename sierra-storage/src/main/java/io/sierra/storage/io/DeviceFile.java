@@ -86,6 +86,12 @@ public interface DeviceFile extends AutoCloseable {
         return null;
     }
 
+    /** Returns true if a read by this thread has replaced bytes that it could not decompress. */
+    @Internal
+    default boolean hasReplacedBytes() {
+        return false;
+    }
+
     /** Returns true if this is a {@link PackedFile}, or a view of a compressed segment. */
     default boolean isPacked() {
         return false;

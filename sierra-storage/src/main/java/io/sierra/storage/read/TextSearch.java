@@ -1,5 +1,7 @@
 package io.sierra.storage.read;
 
+import io.sierra.protocol.internal.Internal;
+import io.sierra.storage.io.DeviceFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -46,6 +48,24 @@ public final class TextSearch {
                 || isInPayload(event)
                 || isInMetadata(event)
                 || (mayBeInId && isInId(event));
+    }
+
+    /** Returns true if the bytes of a file contain the text, as stored or with JSON escapes. */
+    @Internal
+    public boolean isInFile(DeviceFile file) throws IOException {
+        matcher.reset();
+        return anyChunkOfFile(file, matcher::find)
+                || (matcher.takeSawBackslash() && anyChunkOfFile(file, newDecoder()::find));
+    }
+
+    private boolean anyChunkOfFile(DeviceFile file, BiPredicate<byte[], Integer> find)
+            throws IOException {
+        for (long offset = 0, size = file.size(); offset < size; offset += CHUNK_BYTES) {
+            if (find.test(chunk, file.read(ByteBuffer.wrap(chunk), offset))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private boolean isInName(EventView event) {

@@ -18,6 +18,7 @@ public final class StoreCommands {
                 new RepairCommand(host),
                 new ReindexCommand(host),
                 new DumpCommand(host),
+                new FindCommand(host),
                 new StatsCommand(host));
     }
 }
