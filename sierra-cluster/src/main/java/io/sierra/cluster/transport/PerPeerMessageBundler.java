@@ -153,7 +153,7 @@ final class PerPeerMessageBundler extends BaseBundler {
             if (!hasWarned) {
                 hasWarned = true;
                 LOG.warn(
-                        "cannot send to {}, which has either stopped or has another cluster key:"
+                        "cannot send to {}, which is unreachable or has a different cluster key:"
                                 + " {}",
                         destination,
                         problem.toString());

@@ -35,6 +35,7 @@ public final class SendRound {
         return round.isOpen;
     }
 
+    /** For tests. */
     static boolean hasPendingMessages() {
         return !OF_THREAD.get().links.isEmpty();
     }

@@ -63,6 +63,12 @@ final class SnapshotCoordinator {
     /** Number of the last attempt; guarded by {@link #snapshotLock}. */
     private long lastNumber = ThreadLocalRandom.current().nextLong();
 
+    /**
+     * The nodes that did not respond in the last failed attempt. Later snapshots exclude them too,
+     * or a hanging node would prolong every pause. Guarded by {@link #snapshotLock}.
+     */
+    private List<Integer> silent = List.of();
+
     /** This node's most recent pause; null if it has never paused. */
     private @Nullable PauseRequest lastPause;
 
@@ -169,7 +175,7 @@ final class SnapshotCoordinator {
             throw interrupted(e);
         }
         try {
-            List<Integer> silent = List.of();
+
             for (int number = 0; number < ATTEMPTS; number++) {
                 List<Integer> asked = new ArrayList<>(nodes.get());
                 asked.removeAll(silent);

@@ -62,6 +62,18 @@ final class SnapshotCoordinatorTest {
     }
 
     @Test
+    void unresponsiveNode_isSkippedByLaterSnapshots_untilAnAttemptFails() throws IOException {
+        assertThat(coordinator.find().areOfOneInstant()).isTrue();
+        assertThat(coordinator.find().areOfOneInstant()).isTrue();
+        assertThat(sent).containsOnlyOnce(new Sent(2, MessageKinds.PAUSE));
+
+        sent.clear();
+        isRejecting = true;
+        assertThat(coordinator.find().areOfOneInstant()).isTrue();
+        assertThat(sent).contains(new Sent(2, MessageKinds.PAUSE));
+    }
+
+    @Test
     void nodeThatRejectsThePause_isRetried() throws IOException {
         nodes = List.of(1);
         isRejecting = true;
