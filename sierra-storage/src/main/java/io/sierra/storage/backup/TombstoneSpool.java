@@ -237,11 +237,12 @@ final class TombstoneSpool implements Closeable {
 
     @Override
     public void close() throws IOException {
-        deleteShards();
-        if (file != null) {
-            file.close();
-            file = null;
-            device.delete(PATH);
+        try (Closeable _ = this::deleteShards) {
+            if (file != null) {
+                file.close();
+                file = null;
+                device.delete(PATH);
+            }
         }
     }
 }

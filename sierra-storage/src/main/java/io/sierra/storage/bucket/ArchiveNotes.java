@@ -66,10 +66,26 @@ public final class ArchiveNotes {
 
     /** Returns the archived files for which the segment has notes. */
     static List<ArchivedFile> of(Device device, SegmentId segment) throws IOException {
-        String directory = directoryOf(segment.bucketId());
+        return read(device, directoryOf(segment.bucketId()), prefixOf(segment));
+    }
+
+    /** Returns the paths of a bucket's noted files; throws if cold storage is unreachable. */
+    @Internal
+    public static List<String> existingFiles(Device device, int bucketId) throws IOException {
+        List<String> paths = new ArrayList<>();
+        for (ArchivedFile file : read(device, directoryOf(bucketId), "")) {
+            if (file.exists(device)) {
+                paths.add(file.target());
+            }
+        }
+        return paths;
+    }
+
+    private static List<ArchivedFile> read(Device device, String directory, String prefix)
+            throws IOException {
         List<ArchivedFile> found = new ArrayList<>();
         for (String name : device.list(directory)) {
-            if (name.startsWith(prefixOf(segment)) && name.endsWith(SUFFIX)) {
+            if (name.startsWith(prefix) && name.endsWith(SUFFIX)) {
                 byte[] target = AtomicFile.read(device, directory + "/" + name);
                 found.add(new ArchivedFile(new String(target, StandardCharsets.UTF_8)));
             }

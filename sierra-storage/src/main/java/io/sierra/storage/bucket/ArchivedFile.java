@@ -77,6 +77,10 @@ record ArchivedFile(String target) {
         return store.outside(directoryPath());
     }
 
+    boolean exists(Device store) throws IOException {
+        return directory(store).exists(name());
+    }
+
     /** Returns the length encoded in the file name, without I/O; 0 if the name is nonstandard. */
     long lengthBytes() {
         Matcher name = NAME.matcher(name());

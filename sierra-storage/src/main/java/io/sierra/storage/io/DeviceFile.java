@@ -86,7 +86,7 @@ public interface DeviceFile extends AutoCloseable {
         return null;
     }
 
-    /** Returns true if a read by this thread has replaced bytes that it could not decompress. */
+    /** Returns true if an earlier read has replaced bytes that it could not decompress. */
     @Internal
     default boolean hasReplacedBytes() {
         return false;

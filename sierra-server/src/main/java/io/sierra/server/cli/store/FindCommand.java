@@ -4,22 +4,9 @@ import io.sierra.server.cli.tool.Progress;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
 import io.sierra.storage.check.StoreFiles;
-import io.sierra.storage.io.Device;
-import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.PackedFile;
-import io.sierra.storage.read.TextSearch;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
-import java.nio.file.FileVisitOption;
-import java.nio.file.FileVisitResult;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -45,7 +32,8 @@ final class FindCommand extends StoreCommand {
                     "Text to find in UTF-8, in any letter case, with or without JSON escapes.")
     private String text = "";
 
-    private int failures;
+    private int matches;
+    private boolean isIncomplete;
 
     FindCommand(Host host) {
         super(host);
@@ -56,83 +44,32 @@ final class FindCommand extends StoreCommand {
         if (text.isEmpty()) {
             throw wrongUsage("the argument TEXT must not be empty");
         }
+        ReadProgress progress = new ReadProgress(progress(Progress.Unit.BYTES));
         try (StoreFiles store = openStore()) {
-            Map<String, Long> sizes = fileSizes(Path.of(store.describe("")));
-            ReadProgress progress = new ReadProgress(progress(Progress.Unit.BYTES));
-            sizes.values().forEach(progress::plan);
-            int matches = 0;
-            for (Map.Entry<String, Long> file : sizes.entrySet()) {
-                if (contains(store.device(), file.getKey())) {
-                    matches++;
-                    clearProgress();
-                    out().printf("%s%n", store.describe(file.getKey())).flush();
-                }
-                progress.accept(file.getValue());
-            }
+            int files =
+                    new StoreFileSearch(store, text, progress, this::printMatch, this::printFailure)
+                            .run();
             progress.end();
             err().printf(
                             "found the text in %,d of %,d files%s%n",
-                            matches,
-                            sizes.size(),
-                            failures == 0 ? "" : ", but the search is INCOMPLETE")
+                            matches, files, isIncomplete ? ", but the search is INCOMPLETE" : "")
                     .flush();
-            return matches + failures == 0 ? 0 : 1;
+            return matches > 0 || isIncomplete ? 1 : 0;
         }
     }
 
-    /** Returns the size of each file by its relative path. Includes links without a target. */
-    private Map<String, Long> fileSizes(Path root) throws IOException {
-        Map<String, Long> sizes = new TreeMap<>();
-        Files.walkFileTree(
-                root,
-                Set.of(FileVisitOption.FOLLOW_LINKS),
-                Integer.MAX_VALUE,
-                new SimpleFileVisitor<>() {
-                    @Override
-                    public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                        if (!attributes.isOther()) {
-                            sizes.put(root.relativize(file).toString(), attributes.size());
-                        }
-                        return FileVisitResult.CONTINUE;
-                    }
-
-                    @Override
-                    public FileVisitResult visitFileFailed(Path file, IOException cause) {
-                        if (!file.endsWith("lost+found")) { // readable only by root
-                            onFailure(file.toString(), cause);
-                        }
-                        return FileVisitResult.CONTINUE;
-                    }
-                });
-        return sizes;
+    private void printMatch(Path file) {
+        matches++;
+        clearProgress();
+        out().printf("%s%n", file).flush();
     }
 
-    private boolean contains(Device device, String path) {
-        TextSearch search = new TextSearch(text);
-        // Temporary and quarantined copies of a segment have other names.
-        try (DeviceFile file = PackedFile.of(device.openForReading(path))) {
-            // The stored bytes of a compressed file include its dictionary.
-            if (search.isInFile(file.stored())
-                    || (file.compression() != null && search.isInFile(file))) {
-                return true;
-            }
-            if (file.hasReplacedBytes()) {
-                throw new IOException("a compressed record is corrupt; run sierradb verify");
-            }
-        } catch (IOException e) {
-            onFailure(device.describe(path), e);
-        }
-        return false;
-    }
-
-    private void onFailure(String file, IOException cause) {
-        if (!(cause instanceof NoSuchFileException)) { // a running server deletes files
-            failures++;
-            clearProgress();
-            err().printf(
-                            "cannot search %s: %s%n",
-                            file, cause instanceof FileSystemException ? cause : cause.getMessage())
-                    .flush();
-        }
+    private void printFailure(String subject, IOException cause) {
+        isIncomplete = true;
+        clearProgress();
+        err().printf(
+                        "cannot search %s: %s%n",
+                        subject, cause instanceof FileSystemException ? cause : cause.getMessage())
+                .flush();
     }
 }

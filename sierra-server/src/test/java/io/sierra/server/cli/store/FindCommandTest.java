@@ -6,12 +6,20 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.cli.CommandLineResult;
+import io.sierra.server.cli.tool.Progress;
 import io.sierra.storage.EventStore;
+import io.sierra.storage.check.StoreFiles;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -103,10 +111,61 @@ final class FindCommandTest {
         assertCannotSearch(segment);
     }
 
-    private void assertCannotSearch(Path file) {
+    @Test
+    void compressedSegmentWithoutAHeader_isNoProofOfAbsence() throws IOException {
+        small.compress();
+        Path segment = small.firstSegment();
+        FilledStoreFixture.flip(segment, 0);
+        FilledStoreFixture.flip(segment, (int) Files.size(segment) - 50);
+
+        assertCannotSearch("bucket 0");
+    }
+
+    @Test
+    void coldFileThatAwaitsDeletion_isSearched() throws IOException {
+        Path mount = Files.createDirectory(home.resolve("mount"));
+        Path cold = Files.copy(onlyMatch(), mount.resolve("old.evts"));
+        small.erase(USER);
+        Path notes = Files.createDirectories(small.directory().resolve("buckets/00000/archiving"));
+        Files.writeString(notes.resolve("0-00000000.note"), cold.toString());
+        assertThat(onlyMatch()).isEqualTo(cold);
+
+        Files.delete(cold);
+        assertThat(find(STREET).exitCode()).isZero();
+        Files.delete(mount);
+        assertCannotSearch("bucket 0");
+    }
+
+    @Test
+    void fileThatMovesDuringTheSearch_isFound() throws IOException {
+        Path before = Files.createDirectory(small.directory().resolve("before"));
+        Path after = before.resolveSibling("after");
+        Files.writeString(before.resolve("a"), "moving text");
+        Files.writeString(before.resolve("b"), "moving text");
+        List<Path> found = new ArrayList<>();
+        Consumer<Path> movesAtFirstMatch =
+                file -> {
+                    assertThat(before.toFile().renameTo(after.toFile())).isEqualTo(found.isEmpty());
+                    found.add(file);
+                };
+        Progress silent = Progress.on(new PrintWriter(Writer.nullWriter()), Progress.Unit.BYTES);
+        try (StoreFiles store = StoreFiles.open(small.directory())) {
+            var _ =
+                    new StoreFileSearch(
+                                    store,
+                                    "moving text",
+                                    new ReadProgress(silent),
+                                    movesAtFirstMatch,
+                                    Assertions::fail)
+                            .run();
+        }
+        assertThat(found).map(file -> file.toFile().getName()).contains("a", "b");
+    }
+
+    private void assertCannotSearch(Object subject) {
         CommandLineResult result = find("another street");
         assertThat(result.exitCode()).isOne();
-        assertThat(result.err()).contains("cannot search " + file, "INCOMPLETE");
+        assertThat(result.err()).contains("cannot search " + subject, "INCOMPLETE");
     }
 
     @Test
