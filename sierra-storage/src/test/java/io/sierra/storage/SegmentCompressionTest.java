@@ -33,6 +33,7 @@ import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.io.internal.FrameLayout;
 import io.sierra.storage.io.internal.ZstdDictionary;
 import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.read.StoredBytes;
@@ -42,6 +43,7 @@ import io.sierra.storage.repair.RepairPlanner;
 import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.testing.PollingSupport;
 import io.sierra.testing.RandomTestSeeds;
 import java.io.IOException;
@@ -317,6 +319,22 @@ final class SegmentCompressionTest {
             assertThat(fixture.compress().problem()).contains("checksum");
         }
         assertThat(isCompressed(disk, 0)).isFalse();
+    }
+
+    @Test
+    void flippedBitInPadding_doesNotPreventCompression() throws IOException {
+        MemoryDevice disk = PLAIN.copy();
+        ByteBuffer file = ByteBuffer.wrap(storedBytes(disk)).order(ByteOrder.LITTLE_ENDIAN);
+        int frameEnd = SegmentHeader.LENGTH_BYTES;
+        while (frameEnd % FrameLayout.ALIGNMENT_BYTES == 0) {
+            frameEnd += file.getInt(frameEnd + FrameLayout.LENGTH_OFFSET);
+        }
+        disk.flipBits(FIRST, frameEnd, 1);
+        try (CompressionFixture fixture = new CompressionFixture(disk)) {
+            assertThat(fixture.compress().problem()).isEmpty();
+            assertThat(fixture.payloads()).isEqualTo(PAYLOADS);
+        }
+        assertThat(isCompressed(disk, 0)).isTrue();
     }
 
     @Test

@@ -10,7 +10,6 @@ import io.sierra.storage.internal.CompressionStatus;
 import io.sierra.storage.io.CompressedWriter;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.FileWindow;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameSearch;
@@ -18,7 +17,6 @@ import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -50,7 +48,6 @@ public final class SegmentCompressor {
     /** Reading a compressed segment costs more, so it must save at least this fraction. */
     private static final int MIN_SAVING_DIVISOR = 8;
 
-    private static final int COMPARED_BYTES = 64 << 10;
     private static final long RETRY_MILLIS = 60_000;
     private static final CompressionStatus PENDING = new CompressionStatus(0, 0, 0, 1, "");
 
@@ -269,25 +266,33 @@ public final class SegmentCompressor {
         return PacedReading.search(attempt.segment, file, () -> attempt.pace == WritePace.PROMPT);
     }
 
+    /** Ignores the padding between frames, where a flipped bit is not corruption. */
     private void compare(Attempt attempt, String path) throws IOException {
+        SegmentId segment = attempt.segment;
         try (FrameSearch decoded = paced(attempt, device.openForReading(path));
-                DeviceFile original = device.openForReading(attempt.segment.dataFile())) {
-            FileWindow window = decoded.window();
-            ByteBuffer expected = ByteBuffer.allocate(COMPARED_BYTES);
-            for (long offset = 0; offset < attempt.dataEnd; offset += COMPARED_BYTES) {
+                FrameSearch original =
+                        PacedReading.search(
+                                segment, device.openForReading(segment.dataFile()), () -> true)) {
+            FrameWalk actual = FrameWalk.upTo(decoded, attempt.dataEnd);
+            FrameWalk expected = FrameWalk.upTo(original, attempt.dataEnd);
+            boolean isEqual = headerOf(path, segment).equals(headerOf(segment.dataFile(), segment));
+            while (isEqual && expected.nextIfValid()) {
                 attempt.requireWanted();
-                int length = (int) Math.min(COMPARED_BYTES, attempt.dataEnd - offset);
-                original.read(expected.clear().limit(length), offset);
-                if (!window.cover(offset, length)
-                        || !window.bytes()
-                                .asSlice(offset - window.start(), length)
-                                .asByteBuffer()
-                                .equals(expected.flip())) {
-                    throw new CorruptSegmentException(
-                            "%s failed verification: the decoded data after offset %d differs from the segment"
-                                    .formatted(device.describe(path), offset));
-                }
+                isEqual =
+                        actual.nextIfValid()
+                                && actual.frame().contents().equals(expected.frame().contents());
             }
+            if (!isEqual || expected.fileOffset() != attempt.dataEnd) {
+                throw new CorruptSegmentException(
+                        "%s failed verification: the decoded data near offset %d differs from the segment"
+                                .formatted(device.describe(path), expected.fileOffset()));
+            }
+        }
+    }
+
+    private SegmentHeader headerOf(String path, SegmentId segment) throws IOException {
+        try (DeviceFile file = device.openForReading(path)) {
+            return SegmentHeader.read(file, segment);
         }
     }
 
