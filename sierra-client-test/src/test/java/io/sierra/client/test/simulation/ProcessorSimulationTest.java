@@ -32,6 +32,14 @@ class ProcessorSimulationTest {
     }
 
     @Test
+    void trimThatAnotherInstanceHasPartlySkipped_isReported() {
+        SimulationRun.assertPasses(
+                ProcessorSimulationMain.OPTION,
+                ProcessorSimulationMain::run,
+                LongStream.of(1885953279030988151L));
+    }
+
+    @Test
     void seed_replaysTheSameRun() throws Exception {
         List<String> previous = List.of();
         for (long seed : RandomTestSeeds.from(100, 3).toArray()) {

@@ -73,6 +73,10 @@ public final class ExpiredEvents {
         return true;
     }
 
+    boolean stopsProcessor() {
+        return failure != null;
+    }
+
     /** Returns the timeout of a request for tombstones. */
     long timeoutMillis() {
         return timeoutMillis;

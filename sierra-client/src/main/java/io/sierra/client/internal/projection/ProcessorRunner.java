@@ -165,6 +165,9 @@ public final class ProcessorRunner extends SubscriptionTask {
         this.registration = registration;
         this.share = share;
         this.worker = worker;
+        if (expired.stopsProcessor()) {
+            worker.requireEveryEvent();
+        }
         this.verifier = new PositionVerifier(registration.history);
         this.progress =
                 new ProgressMonitor(
@@ -542,15 +545,8 @@ public final class ProcessorRunner extends SubscriptionTask {
                 detectors.computeIfAbsent(
                         queue.partition,
                         partition ->
-                                new ExpiryDetector(
-                                        (start, visitor) ->
-                                                worker.lookup.scanTombstones(
-                                                        partition,
-                                                        start,
-                                                        expired.timeoutMillis(),
-                                                        visitor),
-                                        registration.own.prefix(),
-                                        queue.stored()));
+                                worker.expiryDetector(
+                                        partition, queue.stored(), expired::timeoutMillis));
         if (!expired.maySkip(queue, detector, sequence, current.batch())) {
             unchecked.add(queue.partition);
             isPaused = worker.isInTimeOrder();

@@ -21,9 +21,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Handles a processor's events, stores its checkpoints, and retries or parks failed events. */
@@ -35,6 +38,8 @@ public abstract class ProcessorWorker<E> {
 
     private static final long LAST_SAVE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    private static final long TOMBSTONE_TIMEOUT_MILLIS = 1_000;
+
     final KeyedExecutor executor;
     private final CheckpointStore store;
     private final EventDecoder<E> decoder;
@@ -42,6 +47,7 @@ public abstract class ProcessorWorker<E> {
     final EventLookup lookup;
     private final RetryPolicy retries;
     private final AtomicLong retried = new AtomicLong();
+    private boolean needsEveryEvent;
 
     /** The number of batches or events handled successfully. */
     private final AtomicLong successes = new AtomicLong();
@@ -231,7 +237,41 @@ public abstract class ProcessorWorker<E> {
                                     && !changes.positions().containsKey(queue.partition);
                     return isDeleted ? Optional.<Checkpoint>empty() : Optional.of(stored);
                 });
+        if (position.isPresent() && mayHideExpiry(queue, position.get().position())) {
+            queue.close(); // the next tick reads the partition again, and finds the gap
+        }
         position.ifPresentOrElse(queue::moveTo, queue::close); // the next tick starts over
+    }
+
+    /** Makes {@link #reopen} look for expired events. Call before the processor starts. */
+    void requireEveryEvent() {
+        needsEveryEvent = true;
+    }
+
+    /**
+     * Returns true if another instance may have skipped the first events of a trim. An instance
+     * detects a trim only at its last event, which this queue may have received before the trim.
+     */
+    private boolean mayHideExpiry(PartitionQueue queue, long position) throws InterruptedException {
+        if (!needsEveryEvent || position <= queue.stored()) {
+            return false;
+        }
+        ExpiryDetector detector =
+                expiryDetector(queue.partition, position, () -> TOMBSTONE_TIMEOUT_MILLIS);
+        try {
+            detector.refresh(position, /* batch= */ 0);
+            return detector.lastExpired() >= position;
+        } catch (ExecutionException | TimeoutException e) {
+            return true;
+        }
+    }
+
+    ExpiryDetector expiryDetector(int partition, long position, LongSupplier timeoutMillis) {
+        return new ExpiryDetector(
+                (start, visitor) ->
+                        lookup.scanTombstones(partition, start, timeoutMillis.getAsLong(), visitor),
+                selection.prefix(),
+                position);
     }
 
     /**
