@@ -148,6 +148,7 @@ PEER_SECTIONS = {
 }
 BASELINE_SECTIONS = {"flood": measure_flood, "million": measure_million}
 SECTIONS = PEER_SECTIONS | BASELINE_SECTIONS | large_stores.SECTIONS | compressed_stores.SECTIONS
+PAGE_SECTIONS = ["sustained", "large-loads", "large-ids", "large-commands", *compressed_stores.SECTIONS, *PEER_SECTIONS]
 
 
 def prepare(peers: Path, sections: Sequence[str]) -> None:
@@ -182,6 +183,7 @@ def main() -> None:
     add = parser.add_argument
     add("--only", nargs="+", choices=SECTIONS, metavar="SECTION", help=f"any of {', '.join(SECTIONS)}")
     add("--large", dest="only", action="store_const", const=list(large_stores.SECTIONS), help="the sections below")
+    add("--page", dest="only", action="store_const", const=PAGE_SECTIONS, help="the sections of the benchmark page")
     add("--launcher", type=absolute, default=ROOT / "bin/sierradb", help="the build to measure")
     add("--baseline", type=absolute, help="the launcher of an earlier build to compare with")
     add("--rounds", type=int, default=5, help="measurements of each figure")
