@@ -60,18 +60,40 @@ final class MigrationGuideTest {
                                 Files.createTempDirectory(directory, "store"), false, 5)) {
                     migrate(
                             url,
-                            queries.getFirst()
-                                    .replace(
-                                            "FROM history",
-                                            "FROM history WHERE timestamp < '2015-01-06'"),
+                            filtered(queries.getFirst(), "WHERE latest < '2015-01-06'"),
                             server);
                     migrate(url, queries.getFirst(), server);
                     assertHistory(server);
                 }
             }
+            assertCutoffKeepsStreamOrder(url, queries.getFirst());
         } finally {
             run(POSTGRES, "stop", folder);
         }
+    }
+
+    /**
+     * The clock of one stream went back across the cutoff, so none of its events may be exported.
+     */
+    private void assertCutoffKeepsStreamOrder(String url, String query) throws Exception {
+        String view =
+                """
+                CREATE TEMP VIEW history AS
+                SELECT *, 'Changed' AS name, gen_random_uuid() AS event_id, '' AS payload, '' AS metadata,
+                  now() - age * interval '1 minute' AS timestamp, stream_version AS position
+                FROM (VALUES ('steady', 0, 90), ('skewed', 0, 55), ('skewed', 1, 65)) v(stream, stream_version, age)
+                """;
+        String condition = "WHERE latest < now() - interval '1 hour'";
+        assertThat(ROOT.resolve("docs/operate/migrate.md")).content(UTF_8).contains(condition);
+
+        assertThat(run("psql", url, "-qX", "-c", view, "-c", filtered(query, condition)))
+                .contains("steady")
+                .doesNotContain("skewed");
+    }
+
+    private static String filtered(String query, String condition) {
+        assertThat(query).containsOnlyOnce("WINDOW");
+        return query.replace("WINDOW", condition + " WINDOW");
     }
 
     private void migrate(String url, String query, TransferServerFixture server) throws Exception {
