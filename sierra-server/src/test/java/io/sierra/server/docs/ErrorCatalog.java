@@ -280,7 +280,8 @@ final class ErrorCatalog {
                     new Example(
                             new Failure.PartitionUnreachable(7),
                             "This node has no replica of the partition and cannot reach a node that"
-                                    + " has one."),
+                                    + " has one, or this node is fenced after a restore. Check the"
+                                    + " nodes with `sierradb cluster status`."),
                     new Example(
                             new Failure.PartitionLoading(0, 40),
                             "The server is rebuilding missing indexes after startup. The partitions"
