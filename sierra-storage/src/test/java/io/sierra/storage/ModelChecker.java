@@ -12,6 +12,7 @@ import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ListIncompleteException;
+import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
@@ -437,6 +438,9 @@ final class ModelChecker {
                     Long.MAX_VALUE,
                     reader.watermark(partitionId),
                     into(before));
+        } catch (PartitionFailedException e) {
+            assertThat(e.partitionId()).isEqualTo(partitionId);
+            assertThat(e.reason()).isEqualTo(damageOf(partitionId));
         } catch (IOException e) {
             assertReportsCorruption(e, "data.evts|no sequence|lacks number");
         }

@@ -63,6 +63,12 @@ final class SimulationTest {
         new StoreSimulation(1885725192846574500L, SimulationTrace.to(_ -> {})).withExpiry().run();
     }
 
+    /** In this seed, recovery learns of a loss from a later segment's checkpoint. */
+    @Test
+    void partitionScan_lossInAnOlderSegment_reportsTheOfflinePartition() throws IOException {
+        new StoreSimulation(1885963191395026005L, SimulationTrace.to(_ -> {})).run();
+    }
+
     /** In this seed, a read and its retry both fail during recovery. */
     @Test
     void recovery_afterTransientReadErrors_bringsPartitionsBackOnline() throws IOException {
