@@ -125,6 +125,67 @@ class ProcessorTimingTest {
         assertThat(handled).containsExactly(0L, 1L, 3L, 2L, 3L);
     }
 
+    @Test
+    void trimOfReceivedEvents_doesNotStopProcessor_whenAnotherInstanceStoresLowerCheckpoint() {
+        Appended last = append(PAID, PAID, PAID);
+        String advance =
+                "UPDATE sierra_positions SET next_sequence = 1 WHERE partition_id = "
+                        + last.partition();
+        Subscription running =
+                processor
+                        .failOnExpiredEvents()
+                        .forEach(
+                                database,
+                                event -> {
+                                    if (event.version() == 0) {
+                                        Scheduler.sleep(1_000); // all events arrive
+                                        var _ = client.trim("order-1", 0);
+                                        TestDatabases.run(database, advance);
+                                    } else if (event.version() == 2) {
+                                        Scheduler.sleep(10_000); // outlasts a handover
+                                    }
+                                    handle(event);
+                                });
+        awaitPast(running, last);
+        assertThat(handled).containsExactly(0L, 1L, 2L);
+    }
+
+    @Test
+    void handover_storesEventWhoseHandlerReturnsWhileCheckpointsAreStored() {
+        Appended last = append(PAID, PAID);
+        Scheduler.process().latencyMillis = 50;
+        int returnedBeforeHandoverEnded = 0;
+        for (int version = 1; version <= 20; version++) {
+            long handlerMillis = 1_000 + 100L * version;
+            Processor<OrderFixture.Event> wider = orders.processor("orders", version);
+            handled.clear();
+            Subscription old =
+                    wider.only(OrderFixture.Paid.class)
+                            .forEach(event -> {
+                                handle(event);
+                                Scheduler.sleep(event.version() * handlerMillis);
+                            });
+            ProcessorTest.await(() -> handled.size() == 2);
+            Subscription withoutPartitions = start(wider.share(999, 1000), "stream");
+            long reached = 0;
+            for (int poll = 0; poll < 500; poll++) {
+                long position = old.positions().next().getOrDefault(last.partition(), 0L);
+                reached = Math.max(reached, position);
+                Scheduler.sleep(10);
+            }
+            stop(old);
+            stop(withoutPartitions);
+            Subscription next = start(wider, "stream");
+            awaitPast(next, last);
+            stop(next);
+            if (reached > last.lastSequence()) {
+                returnedBeforeHandoverEnded++;
+                assertThat(handled).as("handler of %d ms", handlerMillis).containsExactly(0L, 1L);
+            }
+        }
+        assertThat(returnedBeforeHandoverEnded).isBetween(1, 19);
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"projection", "table"})
     void rewind_isReplayed_withoutNewEvents(String kind) throws SQLException {

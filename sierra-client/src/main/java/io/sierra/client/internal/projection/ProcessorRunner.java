@@ -434,8 +434,16 @@ public final class ProcessorRunner extends SubscriptionTask {
     private void release(Set<Integer> lost) {
         List<PartitionQueue> queues = closeQueues(lost);
         var unused = awaitIdle(queues, HANDOVER_MILLIS);
-        worker.saveLast(queues, latestReset);
+        List<Long> saved;
+        do { // a slow handler may return while the checkpoints are being stored
+            saved = handledPositions(queues);
+            worker.saveLast(queues, latestReset);
+        } while (!saved.equals(handledPositions(queues)));
         queues.forEach(this::forget);
+    }
+
+    private static List<Long> handledPositions(List<PartitionQueue> queues) {
+        return queues.stream().map(PartitionQueue::handledPosition).toList();
     }
 
     /** Returns the closed queues in the order in which transactions lock their checkpoints. */

@@ -253,7 +253,7 @@ public abstract class ProcessorWorker<E> {
      * detects a trim only at its last event, which this queue may have received before the trim.
      */
     private boolean mayHideExpiry(PartitionQueue queue, long position) throws InterruptedException {
-        if (!needsEveryEvent || position <= queue.stored()) {
+        if (!needsEveryEvent || position <= queue.handledPosition()) {
             return false;
         }
         ExpiryDetector detector =
