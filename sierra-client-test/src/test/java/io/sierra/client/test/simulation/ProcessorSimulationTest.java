@@ -40,6 +40,14 @@ class ProcessorSimulationTest {
     }
 
     @Test
+    void awaitPast_duringClose_seesStreamThatAnotherInstanceHasParked() {
+        SimulationRun.assertPasses(
+                ProcessorSimulationMain.OPTION,
+                ProcessorSimulationMain::run,
+                LongStream.of(1885977475871147494L));
+    }
+
+    @Test
     void seed_replaysTheSameRun() throws Exception {
         List<String> previous = List.of();
         for (long seed : RandomTestSeeds.from(100, 3).toArray()) {

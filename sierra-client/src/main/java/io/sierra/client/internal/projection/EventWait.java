@@ -67,11 +67,13 @@ final class EventWait {
 
     /** An append names only its last stream, so a transaction's other streams are found by id. */
     private Set<String> possiblyParkedStreams(@Nullable PartitionQueue queue) throws Exception {
+        // A closed queue adopts another instance's checkpoint without reading the parked streams.
+        Set<String> known = queue == null || queue.isClosed() ? null : queue.parked;
         Set<String> streams = new HashSet<>();
-        if (queue == null || queue.parked.contains(appended.stream())) {
+        if (known == null || known.contains(appended.stream())) {
             streams.add(appended.stream());
         }
-        if (appended.ids().size() > 1 && (queue == null || !queue.parked.isEmpty())) {
+        if (appended.ids().size() > 1 && (known == null || !known.isEmpty())) {
             Set<UUID> ids = Set.copyOf(appended.ids());
             worker.parked().stream()
                     .filter(entry -> ids.contains(entry.id()))
