@@ -60,7 +60,14 @@ record RecoveryCheck(Environment environment, Deployment deployment, Operator op
 
     private Optional<String> retryParked() {
         List<ParkedEvents.Entry> parked = environment.checkpoints.parked();
-        parked.stream().map(ParkedEvents.Entry::stream).distinct().forEach(operator::retry);
+        try {
+            parked.stream().map(ParkedEvents.Entry::stream).distinct().forEach(operator::retry);
+        } catch (IllegalStateException e) {
+            if (!SqlDatabase.isTransient(e)) { // an instance that is still paused can hold a lock
+                throw e;
+            }
+            return Optional.of("cannot retry: " + e + states());
+        }
         return parked.stream().findFirst().map(entry -> "still parked: " + entry + states());
     }
 
