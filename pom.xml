@@ -103,7 +103,7 @@
     <tests.reports>surefire-reports</tests.reports>
     <tests.fullScale>false</tests.fullScale>
     <tests.system.excluded>true</tests.system.excluded>
-    <!-- Hundreds of tests log in. The system tier hashes passwords at the production cost. -->
+    <!-- Hundreds of tests log in. The server's system tests hash passwords at the production cost. -->
     <tests.passwordIterations>1000</tests.passwordIterations>
     <!-- If true, tests rewrite the generated pages of the manual instead of comparing them. -->
     <sierra.docs.update>false</sierra.docs.update>

@@ -17,6 +17,8 @@
     <!-- Programs that use this module may be on Java 17. -->
     <maven.compiler.release>17</maven.compiler.release>
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
+    <!-- In all tiers: in a busy test JVM, a hash at the production cost can outlast the client's timeout. -->
+    <tests.passwordIterations>1000</tests.passwordIterations>
   </properties>
 
   <dependencies>
