@@ -45,6 +45,10 @@ public final class SimulatedProcess {
                         Scheduler.nowNanos() + TimeUnit.MILLISECONDS.toNanos(millis));
     }
 
+    public boolean isPaused() {
+        return Scheduler.nowNanos() < pausedUntilNanos;
+    }
+
     /** Stops all threads forever, like {@code SIGKILL}. */
     public void crash() {
         pausedUntilNanos = Scheduler.FOREVER;

@@ -41,6 +41,7 @@ record RecoveryCheck(Environment environment, Deployment deployment, Operator op
         }
         deployment.complete(environment.setup.lenient());
         operator.append();
+        awaitNoProblem(this::findPausedInstance);
         awaitNoProblem(() -> retryParked().or(() -> findOpenEvent(Release.NEW, List.of())));
         awaitNoProblem(this::findProblem);
         if (environment.setup.isProjection()) {
@@ -58,16 +59,17 @@ record RecoveryCheck(Environment environment, Deployment deployment, Operator op
         }
     }
 
+    /** A paused instance can hold a database lock that the retry of a parked stream needs. */
+    private Optional<String> findPausedInstance() {
+        return deployment.running().stream()
+                .filter(instance -> instance.process.isPaused())
+                .findFirst()
+                .map(instance -> "still paused: " + instance);
+    }
+
     private Optional<String> retryParked() {
         List<ParkedEvents.Entry> parked = environment.checkpoints.parked();
-        try {
-            parked.stream().map(ParkedEvents.Entry::stream).distinct().forEach(operator::retry);
-        } catch (IllegalStateException e) {
-            if (!SqlDatabase.isTransient(e)) { // an instance that is still paused can hold a lock
-                throw e;
-            }
-            return Optional.of("cannot retry: " + e + states());
-        }
+        parked.stream().map(ParkedEvents.Entry::stream).distinct().forEach(operator::retry);
         return parked.stream().findFirst().map(entry -> "still parked: " + entry + states());
     }
 
