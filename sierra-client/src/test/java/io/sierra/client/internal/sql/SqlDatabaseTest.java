@@ -8,6 +8,8 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -61,6 +63,24 @@ class SqlDatabaseTest {
         assertThat(serializable.call()).isEqualTo(Connection.TRANSACTION_SERIALIZABLE);
         keepsSession.set(false);
         assertThatThrownBy(serializable::call).matches(SqlDatabase::isTransient);
+    }
+
+    @Test
+    void isolationAfterEarlyQuery_leavesTheSessionUnchanged_ifItIsTheDefault() throws Exception {
+        level = Connection.TRANSACTION_SERIALIZABLE;
+        List<Integer> sessionLevels = new ArrayList<>();
+        Transactions transactions =
+                (isolation, limit, work) -> {
+                    sessionLevels.add(isolation);
+                    work.run(postgres(Connection.class), Runnable::run);
+                };
+        SqlDatabase database = new SqlDatabase(transactions, AdaptiveTimeout.DEFAULT);
+        assertThat(database.transact(database::dialect)).isEqualTo(SqlDialect.POSTGRESQL);
+
+        database.transact(level, database.newLimit(), connection -> true);
+        database.transact(level, database.newLimit(), connection -> true);
+
+        assertThat(sessionLevels).hasSize(3).containsOnly(Transactions.DEFAULT_ISOLATION);
     }
 
     @Test
