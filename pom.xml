@@ -52,7 +52,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Two builds of one commit give the same bytes. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <!-- Where each module is built. The profile quick has one of its own, see there. -->
+    <!-- The build directory of each module. The profiles quick and lint have their own. -->
     <build.folder>target</build.folder>
 
     <agrona.version>2.6.0</agrona.version>
@@ -381,6 +381,29 @@
           <artifactId>jreleaser-maven-plugin</artifactId>
           <version>1.23.0</version>
         </plugin>
+        <plugin>
+          <groupId>com.diffplug.spotless</groupId>
+          <artifactId>spotless-maven-plugin</artifactId>
+          <version>3.11.0</version>
+          <configuration>
+            <java>
+              <includes>
+                <include>src/*/java/**/*.java</include>
+                <include>.mvn/builder/*.java</include>
+                <include>examples/*/src/*/java/**/*.java</include>
+              </includes>
+              <googleJavaFormat>
+                <version>${google-java-format.version}</version>
+                <style>AOSP</style>
+                <reflowLongStrings>true</reflowLongStrings>
+              </googleJavaFormat>
+              <removeUnusedImports/>
+            </java>
+            <upToDateChecking>
+              <enabled>true</enabled>
+            </upToDateChecking>
+          </configuration>
+        </plugin>
       </plugins>
     </pluginManagement>
     <plugins>
@@ -477,8 +500,8 @@
 
   <profiles>
     <profile>
-      <!-- What the sources have to pass: warnings, error-prone, NullAway and their format. -->
-      <id>checks</id>
+      <!-- Every build except a quick one. -->
+      <id>development</id>
       <activation>
         <property>
           <name>!quick</name>
@@ -494,33 +517,8 @@
               <showWarnings>true</showWarnings>
               <compilerArgs>
                 <arg>-Xlint:all,-processing,-classfile,-requires-automatic,-serial</arg>
-                <arg>-XDcompilePolicy=simple</arg>
-                <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
               </compilerArgs>
-              <annotationProcessorPaths>
-                <path>
-                  <groupId>com.google.errorprone</groupId>
-                  <artifactId>error_prone_core</artifactId>
-                  <version>${error-prone.version}</version>
-                </path>
-                <path>
-                  <groupId>com.uber.nullaway</groupId>
-                  <artifactId>nullaway</artifactId>
-                  <version>${nullaway.version}</version>
-                </path>
-              </annotationProcessorPaths>
             </configuration>
-            <executions>
-              <execution>
-                <id>default-compile</id>
-                <configuration>
-                  <compilerArgs combine.children="append">
-                    <arg>${error-prone.plugin}</arg>
-                  </compilerArgs>
-                </configuration>
-              </execution>
-            </executions>
           </plugin>
           <plugin>
             <!--
@@ -545,45 +543,13 @@
               </execution>
             </executions>
           </plugin>
-          <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <version>3.11.0</version>
-            <configuration>
-              <java>
-                <includes>
-                  <include>src/*/java/**/*.java</include>
-                  <include>.mvn/builder/*.java</include>
-                  <include>examples/*/src/*/java/**/*.java</include>
-                </includes>
-                <googleJavaFormat>
-                  <version>${google-java-format.version}</version>
-                  <style>AOSP</style>
-                  <reflowLongStrings>true</reflowLongStrings>
-                </googleJavaFormat>
-                <removeUnusedImports/>
-              </java>
-              <upToDateChecking>
-                <enabled>true</enabled>
-              </upToDateChecking>
-            </configuration>
-            <executions>
-              <execution>
-                <id>format</id>
-                <phase>process-sources</phase>
-                <goals>
-                  <goal>check</goal>
-                </goals>
-              </execution>
-            </executions>
-          </plugin>
         </plugins>
       </build>
     </profile>
     <profile>
       <!--
-        ./mvnw -Dquick package: for users, without checks and tests. It has folders of its own, because classes
-        that were compiled without checks would be taken for up to date by the next build that has them.
+        ./mvnw -Dquick package: for users, without tests. The profile has its own build directory, because the next
+        build would not report the compiler warnings of classes that are up to date.
       -->
       <id>quick</id>
       <activation>
@@ -640,26 +606,50 @@
       </properties>
     </profile>
     <profile>
-      <!-- ./mvnw -Plint test-compile: Error Prone and NullAway for the tests, too. -->
+      <!--
+        ./mvnw -Plint test-compile: the format check, Error Prone and NullAway, for source and tests. The profile has
+        its own build directory, because classes that were compiled without the checks would count as up to date.
+      -->
       <id>lint</id>
+      <properties>
+        <build.folder>target/lint</build.folder>
+      </properties>
       <build>
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <arg>${error-prone.plugin}</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${error-prone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
             <executions>
               <execution>
-                <id>lint-tests</id>
+                <id>format</id>
+                <phase>process-sources</phase>
                 <goals>
-                  <goal>testCompile</goal>
+                  <goal>check</goal>
                 </goals>
-                <configuration>
-                  <!-- Classes that were compiled without the plugin would count as up to date. -->
-                  <outputDirectory>${project.build.directory}/lint-classes</outputDirectory>
-                  <compilerArgs combine.children="append">
-                    <arg>${error-prone.plugin}</arg>
-                  </compilerArgs>
-                </configuration>
               </execution>
             </executions>
           </plugin>
