@@ -2,10 +2,8 @@ package io.sierra.cluster.membership;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.sierra.cluster.membership.internal.ClusterStateFile;
 import io.sierra.storage.WrongSettingException;
-import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.util.UUID;
@@ -28,8 +26,6 @@ public record Identity(
     /** Name of the file in the store's directory. */
     public static final String PATH = "cluster.json";
 
-    private static final ObjectMapper JSON = new ObjectMapper();
-
     /** Reads or creates the identity; throws if it is corrupt or belongs to another node. */
     public static Identity readOrCreate(Device device, int nodeIndex, long newIncarnation)
             throws IOException {
@@ -51,21 +47,17 @@ public record Identity(
 
     /** Reads the identity from the data directory; throws if the file is missing or corrupt. */
     public static Identity read(Device device) throws IOException {
-        try {
-            return JSON.readValue(AtomicFile.read(device, PATH), Identity.class);
-        } catch (JsonProcessingException e) {
-            throw new IOException(
-                    "%s is corrupt, so this node cannot join the cluster: delete the data directory"
-                                    .formatted(device.describe(PATH))
-                            + " and restart the node to replicate the data from the other nodes",
-                    e);
-        }
+        return ClusterStateFile.read(
+                device,
+                PATH,
+                Identity.class,
+                "is corrupt, so this node cannot join the cluster: delete the data directory and"
+                    + " restart the node to replicate the data from the other nodes");
     }
 
     /** Persists the identity, which must happen before it is announced to other nodes. */
     public void write(Device device) throws IOException {
-        AtomicFile.write(
-                device, PATH, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(this));
+        ClusterStateFile.write(device, PATH, this);
     }
 
     /** Returns a copy of this identity that belongs to the given cluster. */

@@ -2,11 +2,10 @@ package io.sierra.cluster.writers;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.cluster.membership.Capability;
 import io.sierra.cluster.membership.Release;
+import io.sierra.cluster.membership.internal.ClusterStateFile;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -47,7 +46,6 @@ final class ProtocolAgreement {
                     /* isUnconfirmed= */ true);
 
     private static final String PATH = "cluster-protocol.json";
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Device device;
 
@@ -76,7 +74,7 @@ final class ProtocolAgreement {
         this.device = device;
         try {
             if (device.exists(PATH)) {
-                saved = JSON.readValue(AtomicFile.read(device, PATH), State.class);
+                saved = ClusterStateFile.parse(device, PATH, State.class);
                 state = Objects.requireNonNullElse(saved, state);
             }
         } catch (IOException e) {
@@ -184,7 +182,7 @@ final class ProtocolAgreement {
                 device.delete(PATH); // withdraws the old agreement even if the disk is full
                 device.syncDirectory("");
             }
-            AtomicFile.write(device, PATH, JSON.writeValueAsBytes(state));
+            ClusterStateFile.writeCompact(device, PATH, state);
             saved = state;
         } catch (IOException e) {
             if (!hasWarned) {

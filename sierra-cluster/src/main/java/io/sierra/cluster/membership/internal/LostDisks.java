@@ -1,10 +1,7 @@
 package io.sierra.cluster.membership.internal;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.cluster.partition.Member;
-import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.util.HashSet;
@@ -16,21 +13,19 @@ public record LostDisks(Set<Member> members) {
     public static final LostDisks NONE = new LostDisks(Set.of());
 
     private static final String PATH = "cluster-lost.json";
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     public static LostDisks read(Device device) throws IOException {
-        try {
-            return device.exists(PATH)
-                    ? JSON.readValue(AtomicFile.read(device, PATH), LostDisks.class)
-                    : NONE;
-        } catch (JsonProcessingException e) {
-            throw new IOException(
-                    device.describe(PATH) + " is corrupt: copy the file from another node", e);
-        }
+        return device.exists(PATH)
+                ? ClusterStateFile.read(
+                        device,
+                        PATH,
+                        LostDisks.class,
+                        "is corrupt: copy the file from another node")
+                : NONE;
     }
 
     public void write(Device device) throws IOException {
-        AtomicFile.write(device, PATH, JSON.writeValueAsBytes(this));
+        ClusterStateFile.writeCompact(device, PATH, this);
     }
 
     public boolean contains(int node, long incarnation) {
