@@ -1,8 +1,8 @@
 package io.sierra.cluster.writers;
 
 import io.sierra.cluster.remote.KnownPartitions;
+import io.sierra.cluster.writers.Heartbeat.Reach;
 import io.sierra.storage.concurrent.Published;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -12,25 +12,13 @@ import java.util.function.IntPredicate;
 /**
  * Detects that this node misses partition leaders while another node reaches all leaders. Every
  * partition then has a connected quorum, and clients should use the other node. Thread-safe.
- *
- * <p>A heartbeat says whether its sender reaches all leaders, in one byte after the {@link
- * ReplicationLagTracker lag}. Older releases ignore that byte.
  */
 final class BrokenLinkDetector {
-    static final int OFFSET = 1 + Long.BYTES;
-
     /** Longer than the time by which nodes differ in learning of a new leader. */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /** Longer than one exclusion of a flapping node, during which the node hears no peer. */
     private static final long AVOID_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-    private enum Reach {
-        SOME_LEADERS,
-        /** An older release reports a lag only if all its own replicas hear a leader. */
-        LEADERS_OF_ITS_REPLICAS,
-        ALL_LEADERS
-    }
 
     private final KnownPartitions known;
     private final IntPredicate hearsNode;
@@ -47,18 +35,13 @@ final class BrokenLinkDetector {
         this.servingNanos = nowNanos;
     }
 
-    byte[] withReach(byte[] heartbeat) {
-        byte[] extended = Arrays.copyOf(heartbeat, OFFSET + 1);
-        extended[OFFSET] = (byte) (servesAll ? 1 : 0);
-        return extended;
+    /** Returns the reach that this node reports in its heartbeats. */
+    Reach ownReach() {
+        return servesAll ? Reach.ALL_LEADERS : Reach.SOME_LEADERS;
     }
 
-    void onHeartbeat(int node, byte[] heartbeat, boolean reportsLag) {
-        if (heartbeat.length > OFFSET + ClockSkewEstimator.LENGTH) {
-            peers.put(node, heartbeat[OFFSET] == 1 ? Reach.ALL_LEADERS : Reach.SOME_LEADERS);
-        } else {
-            peers.put(node, reportsLag ? Reach.LEADERS_OF_ITS_REPLICAS : Reach.SOME_LEADERS);
-        }
+    void onHeartbeat(int node, Reach reach) {
+        peers.put(node, reach);
     }
 
     /** Takes the result of the {@link FlappingDetector}. Call before {@link #onTick}. */

@@ -1,6 +1,6 @@
 package io.sierra.cluster.writers;
 
-import java.nio.ByteBuffer;
+import io.sierra.cluster.writers.Heartbeat.Timestamps;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -8,22 +8,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Estimates the clock offsets of other nodes. Each heartbeat ends with three times, which older
- * releases ignore. A "stopwatch" is a node's monotonic clock.
+ * Estimates the clock offsets of other nodes from the {@link Timestamps} of their heartbeats. A
+ * "stopwatch" is a node's monotonic clock.
  *
- * <pre>
- * size field
- *    8 sent      the sender's stopwatch
- *    8 answered  the receiver's stopwatch, extrapolated from its last heartbeat
- *    8 clock     the sender's wall clock, in milliseconds since the Unix epoch
- * </pre>
- *
- * <p>The sender read its wall clock between {@code answered} and the heartbeat's arrival. Network
- * delays and pauses widen that interval, so only the smallest possible offset is reported.
+ * <p>The sender read its wall clock between {@code echoedNanos} and the heartbeat's arrival.
+ * Network delays and pauses widen that interval, so only the smallest possible offset is reported.
  */
 final class ClockSkewEstimator {
-    static final int LENGTH = 3 * Long.BYTES;
-
     /** Longest round trip that still gives a useful estimate. */
     private static final long MAX_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -49,35 +40,27 @@ final class ClockSkewEstimator {
         return nanoTime.getAsLong() + origin;
     }
 
-    /** Appends the three timestamps to a heartbeat for the given node. */
-    byte[] withTimes(int node, byte[] heartbeat) {
+    /** Returns the timestamps of a heartbeat for the given node. */
+    Timestamps timestampsFor(int node) {
         long now = stopwatch(); // the receiver relies on this preceding the wall clock read
         ReceivedHeartbeat last = lastHeartbeats.get(node);
-        return ByteBuffer.allocate(heartbeat.length + LENGTH)
-                .put(heartbeat)
-                .putLong(now)
-                .putLong(last == null ? 0 : last.sent + now - last.at)
-                .putLong(clock.millis())
-                .array();
+        return new Timestamps(now, last == null ? 0 : last.sent + now - last.at, clock.millis());
     }
 
     /** Updates the sender's clock offset from a heartbeat. Thread-safe. */
-    void onHeartbeat(int node, byte[] heartbeat) {
-        if (heartbeat.length < LENGTH) { // sent by an older release
+    void onHeartbeat(int node, @Nullable Timestamps times) {
+        if (times == null) { // sent by an older release
             lastHeartbeats.set(node, null);
             return;
         }
-        ByteBuffer times = ByteBuffer.wrap(heartbeat, heartbeat.length - LENGTH, LENGTH);
-        long sent = times.getLong();
-        long answered = times.getLong();
-        long leastAhead = times.getLong() - clock.millis();
+        long leastAhead = times.clockMillis() - clock.millis();
         long now = stopwatch(); // must follow the wall clock read
-        long elapsed = now - answered;
+        long elapsed = now - times.echoedNanos();
         Long ahead =
                 elapsed < 0 || elapsed > MAX_NANOS
                         ? aheadMillis(node)
                         : (Long) smallestOffset(leastAhead, elapsed);
-        lastHeartbeats.set(node, new ReceivedHeartbeat(sent, now, ahead));
+        lastHeartbeats.set(node, new ReceivedHeartbeat(times.sentNanos(), now, ahead));
     }
 
     /** Returns the offset closest to 0 that is consistent with the measurement. */

@@ -259,13 +259,21 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                 Times.DEFAULT);
     }
 
-    private boolean sendHeartbeat(int node, byte[] heartbeat) {
-        return transport.send(
-                node,
-                clocks.withTimes(
-                        node,
-                        health.withHealth(
-                                links.withReach(lags.withLag(options.nodeIndex(), heartbeat)))));
+    private void sendHeartbeat(int node) {
+        Heartbeat heartbeat =
+                new Heartbeat(
+                        lags.get(options.nodeIndex()),
+                        links.ownReach(),
+                        health.ownHealth(),
+                        clocks.timestampsFor(node));
+        var _ = transport.send(node, heartbeat.encode());
+    }
+
+    private void onHeartbeat(int node, Heartbeat heartbeat) {
+        clocks.onHeartbeat(node, heartbeat.timestamps());
+        lags.set(node, heartbeat.lag());
+        health.onHeartbeat(node, heartbeat.health());
+        links.onHeartbeat(node, heartbeat.reach());
     }
 
     /** See {@link DeadlineClock.Peers}. */
@@ -434,12 +442,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         }
         heartbeats.onMessage(node, System.nanoTime());
         switch (message[0]) {
-            case MessageKinds.HEARTBEAT -> {
-                clocks.onHeartbeat(node, message);
-                lags.onHeartbeat(node, message);
-                health.onHeartbeat(node, message);
-                links.onHeartbeat(node, message, lags.of(node) != null);
-            }
+            case MessageKinds.HEARTBEAT -> onHeartbeat(node, Heartbeat.decode(message));
             case ProtocolAgreement.MESSAGE_KIND -> manager.onProtocolAgreement(message);
             case MessageKinds.FIND_END, MessageKinds.END ->
                     readIndex.onMessage(node, ByteBuffer.wrap(message));

@@ -1,7 +1,5 @@
 package io.sierra.cluster.writers;
 
-import io.sierra.cluster.MessageKinds;
-import io.sierra.cluster.routing.Sender;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.IntConsumer;
@@ -25,7 +23,7 @@ final class HeartbeatMonitor {
     /** Sentinel in {@link #heardNanos} for a node whose process has exited. */
     private static final long ENDED = 1;
 
-    private final Sender sender;
+    private final IntConsumer sendHeartbeat;
     private final IntConsumer onSilent;
 
     /** Time of each node's last message, or {@link #SILENT} or {@link #ENDED}. */
@@ -35,8 +33,8 @@ final class HeartbeatMonitor {
     private IntPredicate isOverloaded = _ -> false;
 
     /** Creates a monitor that calls {@code onSilent} once each time that a node falls silent. */
-    HeartbeatMonitor(int maxNodes, Sender sender, IntConsumer onSilent) {
-        this.sender = sender;
+    HeartbeatMonitor(int maxNodes, IntConsumer sendHeartbeat, IntConsumer onSilent) {
+        this.sendHeartbeat = sendHeartbeat;
         this.onSilent = onSilent;
         this.heardNanos = new AtomicLongArray(maxNodes);
     }
@@ -87,7 +85,7 @@ final class HeartbeatMonitor {
         }
         for (int node : others) {
             if (isDue) {
-                var _ = sender.send(node, new byte[] {MessageKinds.HEARTBEAT});
+                sendHeartbeat.accept(node);
             }
             long heard = heardNanos.get(node);
             if (isTime(heard)

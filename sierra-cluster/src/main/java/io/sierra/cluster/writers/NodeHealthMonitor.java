@@ -1,7 +1,7 @@
 package io.sierra.cluster.writers;
 
+import io.sierra.cluster.writers.Heartbeat.Health;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -17,20 +17,12 @@ import java.util.function.IntPredicate;
  * every other node. A leader that fails or steps down makes its node silent or unhealthy, so the
  * node heartbeats wake all partitions.
  *
- * <p>A heartbeat carries the sender's health in one byte after that of the {@link
- * BrokenLinkDetector}. Older releases send no such byte, so a mixed cluster keeps its usual pace.
- * Confined to one thread, except for {@link #onHeartbeat}.
+ * <p>Older releases do not report their health, so a mixed cluster keeps its usual pace. Confined
+ * to one thread, except for {@link #onHeartbeat}.
  */
 final class NodeHealthMonitor {
     /** An idle bucket thread runs once a second, so a longer pause means that its disk hangs. */
     static final Duration STALL_TIMEOUT = Duration.ofMillis(1_500);
-
-    private static final int OFFSET = BrokenLinkDetector.OFFSET + 1;
-
-    private static final byte OLDER_RELEASE = -1;
-    private static final byte UNHEALTHY = 0;
-    private static final byte HEALTHY = 1;
-    private static final byte OVERLOADED = 2;
 
     /** Minimum time for which a problem is reported, so that no peer misses the report. */
     private static final long HOLD_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -39,7 +31,7 @@ final class NodeHealthMonitor {
     private final IntPredicate hearsNode;
     private final Consumer<Boolean> onDormancy;
     private final Consumer<Boolean> onOverload;
-    private final Map<Integer, Byte> states = new ConcurrentHashMap<>();
+    private final Map<Integer, Health> states = new ConcurrentHashMap<>();
     private long problemNanos;
     private boolean allowsDormancy;
     private boolean isAnyOverloaded;
@@ -57,26 +49,24 @@ final class NodeHealthMonitor {
         this.problemNanos = nowNanos;
     }
 
-    byte[] withHealth(byte[] heartbeat) {
-        byte[] extended = Arrays.copyOf(heartbeat, OFFSET + 1);
-        extended[OFFSET] = stateOf(ownNode);
-        return extended;
+    /** Returns the health that this node reports in its heartbeats. */
+    Health ownHealth() {
+        return stateOf(ownNode);
     }
 
-    void onHeartbeat(int node, byte[] heartbeat) {
-        boolean hasState = heartbeat.length > OFFSET + ClockSkewEstimator.LENGTH;
-        states.put(node, hasState ? heartbeat[OFFSET] : OLDER_RELEASE);
+    void onHeartbeat(int node, Health health) {
+        states.put(node, health);
     }
 
-    private byte stateOf(int node) {
-        return states.getOrDefault(node, UNHEALTHY);
+    private Health stateOf(int node) {
+        return states.getOrDefault(node, Health.UNHEALTHY);
     }
 
     boolean isOverloaded(int node) {
-        return stateOf(node) == OVERLOADED;
+        return stateOf(node) == Health.OVERLOADED;
     }
 
-    private boolean hearsAny(byte state) {
+    private boolean hearsAny(Health state) {
         return states.keySet().stream().anyMatch(node -> stateOf(node) == state && hears(node));
     }
 
@@ -97,15 +87,15 @@ final class NodeHealthMonitor {
         states.put(
                 ownNode,
                 isOverloaded
-                        ? OVERLOADED
-                        : nowNanos - problemNanos < HOLD_NANOS ? UNHEALTHY : HEALTHY);
+                        ? Health.OVERLOADED
+                        : nowNanos - problemNanos < HOLD_NANOS ? Health.UNHEALTHY : Health.HEALTHY);
         if (allowsDormancy
-                != (stateOf(ownNode) == HEALTHY
-                        && voters.stream().allMatch(node -> stateOf(node) == HEALTHY))) {
+                != (stateOf(ownNode) == Health.HEALTHY
+                        && voters.stream().allMatch(node -> stateOf(node) == Health.HEALTHY))) {
             allowsDormancy = !allowsDormancy;
             onDormancy.accept(allowsDormancy);
         }
-        if (isAnyOverloaded != (hearsAny(OVERLOADED) && !hearsAny(OLDER_RELEASE))) {
+        if (isAnyOverloaded != (hearsAny(Health.OVERLOADED) && !hearsAny(Health.UNREPORTED))) {
             isAnyOverloaded = !isAnyOverloaded;
             onOverload.accept(isAnyOverloaded);
         }

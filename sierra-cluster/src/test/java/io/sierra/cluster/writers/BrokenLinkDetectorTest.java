@@ -6,7 +6,6 @@ import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.KnownPartitions;
 import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.replica.PartitionView;
-import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -21,12 +20,7 @@ final class BrokenLinkDetectorTest {
     private void hearPeer(List<Integer> missed, boolean isHealthy) {
         BrokenLinkDetector peer = new BrokenLinkDetector(known, _ -> true, 0);
         peer.onTick(0, missed, isHealthy);
-        receive(peer.withReach(new byte[9]));
-    }
-
-    private void receive(byte[] start) {
-        detector.onHeartbeat(
-                1, Arrays.copyOf(start, start.length + ClockSkewEstimator.LENGTH), true);
+        detector.onHeartbeat(1, peer.ownReach());
     }
 
     private String problemAt(int second) {
@@ -58,7 +52,7 @@ final class BrokenLinkDetectorTest {
         detector.onTick(0, List.of(), true);
         assertThat(detector.problem()).isEmpty();
 
-        receive(detector.withReach(new byte[9])); // a peer that is flapping too
+        detector.onHeartbeat(1, detector.ownReach()); // a peer that is flapping too
         detector.onTick(0, List.of(), true);
         assertThat(detector.problem()).isEmpty();
 
@@ -72,7 +66,7 @@ final class BrokenLinkDetectorTest {
 
     @Test
     void olderRelease_countsOnlyForItsOwnReplicas() {
-        receive(new byte[9]);
+        detector.onHeartbeat(1, Heartbeat.Reach.LEADERS_OF_ITS_REPLICAS);
         assertThat(problemAt(10)).isEmpty();
         table.setView(0, new PartitionView(null, 1, 1, 1, 1, List.of(new Member(1, 7)), 1));
         assertThat(problemAt(20)).isNotEmpty();

@@ -2,15 +2,12 @@ package io.sierra.cluster.writers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.MessageKinds;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Tests clock offset estimation between two nodes on a simulated timeline. */
 final class ClockSkewEstimatorTest {
-    private static final byte[] HEARTBEAT = {MessageKinds.HEARTBEAT};
-
     private long passedMillis = 1_000_000;
 
     private final class ClockedNode {
@@ -30,7 +27,7 @@ final class ClockSkewEstimatorTest {
         }
 
         void beat(ClockedNode other, long latencyMillis) {
-            byte[] heartbeat = clocks.withTimes(other.index, HEARTBEAT);
+            Heartbeat.Timestamps heartbeat = clocks.timestampsFor(other.index);
             passedMillis += latencyMillis;
             other.clocks.onHeartbeat(index, heartbeat);
         }
@@ -68,7 +65,7 @@ final class ClockSkewEstimatorTest {
     @Test
     void pausedProcess_isNotMistakenForClockSkew() {
         talk(2, 1);
-        byte[] late = one.clocks.withTimes(1, HEARTBEAT);
+        Heartbeat.Timestamps late = one.clocks.timestampsFor(1);
         for (int pauseMillis : new int[] {20_000, 200_000}) {
             passedMillis += pauseMillis;
             two.clocks.onHeartbeat(0, late);
@@ -92,7 +89,7 @@ final class ClockSkewEstimatorTest {
     @Test
     void heartbeatFromOlderRelease_leavesSkewUnknown() {
         talk(2, 1);
-        one.clocks.onHeartbeat(1, HEARTBEAT);
+        one.clocks.onHeartbeat(1, /* times= */ null);
         assertThat(one.clocks.aheadMillis(1)).isNull();
     }
 }

@@ -20,8 +20,7 @@ final class ClusterConnectivityTest {
     private static final long SECOND = 1_000_000_000;
 
     private final PartitionTable table = new PartitionTable(2);
-    private final HeartbeatMonitor heartbeats =
-            new HeartbeatMonitor(NODES, (_, _) -> true, _ -> {});
+    private final HeartbeatMonitor heartbeats = new HeartbeatMonitor(NODES, _ -> {}, _ -> {});
     private final ClusterConnectivity connectivity =
             new ClusterConnectivity(
                     OWN,

@@ -2,7 +2,6 @@ package io.sierra.cluster.writers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.cluster.MessageKinds;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -14,13 +13,7 @@ final class HeartbeatMonitorTest {
     private final List<Integer> recipients = new ArrayList<>();
     private final List<Integer> silent = new ArrayList<>();
     private final HeartbeatMonitor heartbeats =
-            new HeartbeatMonitor(
-                    /* maxNodes= */ 3,
-                    (node, message) -> {
-                        assertThat(message).containsExactly(MessageKinds.HEARTBEAT);
-                        return recipients.add(node);
-                    },
-                    silent::add);
+            new HeartbeatMonitor(/* maxNodes= */ 3, recipients::add, silent::add);
 
     private void pass(long fromMillis, long toMillis, boolean isSending) {
         for (long millis = fromMillis; millis < toMillis; millis += 50) {

@@ -17,11 +17,11 @@ final class NodeHealthMonitorTest {
     void heartbeatOfAnOlderRelease_wakesThePartitions() {
         List<Boolean> changes = new ArrayList<>();
         NodeHealthMonitor monitor = new NodeHealthMonitor(0, _ -> true, changes::add, _ -> {}, 0);
-        int olderLength = 1 + Long.BYTES + ClockSkewEstimator.LENGTH;
+        int olderLength = 1 + Long.BYTES + 3 * Long.BYTES;
         for (int length : new int[] {olderLength + 2, olderLength}) {
             byte[] heartbeat = new byte[length];
             Arrays.fill(heartbeat, (byte) 1);
-            monitor.onHeartbeat(1, heartbeat);
+            monitor.onHeartbeat(1, Heartbeat.decode(heartbeat).health());
             monitor.onTick(LATER, Set.of(0, 1), /* isHealthy= */ true, /* isOverloaded= */ false);
         }
 
@@ -36,10 +36,8 @@ final class NodeHealthMonitorTest {
                 new NodeHealthMonitor(0, heard::contains, _ -> {}, changes::add, 0);
         NodeHealthMonitor slow = new NodeHealthMonitor(1, _ -> true, _ -> {}, _ -> {}, 0);
         slow.onTick(LATER, Set.of(0, 1), /* isHealthy= */ true, /* isOverloaded= */ true);
-        byte[] heartbeat = slow.withHealth(new byte[1]);
-        peer.onHeartbeat(1, Arrays.copyOf(heartbeat, heartbeat.length + ClockSkewEstimator.LENGTH));
-
-        peer.onHeartbeat(2, new byte[1]);
+        peer.onHeartbeat(1, slow.ownHealth());
+        peer.onHeartbeat(2, Heartbeat.Health.UNREPORTED);
 
         for (Set<Integer> nodes : List.of(Set.of(1), Set.of(1, 2), Set.of(1), Set.<Integer>of())) {
             heard.clear();

@@ -3,20 +3,23 @@ package io.sierra.cluster.writers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.MessageKinds;
-import java.time.InstantSource;
+import io.sierra.cluster.writers.Heartbeat.Health;
+import io.sierra.cluster.writers.Heartbeat.Reach;
+import io.sierra.cluster.writers.Heartbeat.Timestamps;
 import org.junit.jupiter.api.Test;
 
 final class ReplicationLagTrackerTest {
-    private static final byte[] HEARTBEAT = {MessageKinds.HEARTBEAT};
-
     private final ReplicationLagTracker lags = new ReplicationLagTracker(2);
-    private final ClockSkewEstimator clocks =
-            new ClockSkewEstimator(2, InstantSource.system(), System::nanoTime, /* origin= */ 5);
 
     private void report(long lag) {
         ReplicationLagTracker other = new ReplicationLagTracker(2);
         other.set(1, lag);
-        lags.onHeartbeat(1, clocks.withTimes(0, other.withLag(1, HEARTBEAT)));
+        Timestamps times = new Timestamps(1, 2, 3);
+        receive(new Heartbeat(other.get(1), Reach.ALL_LEADERS, Health.HEALTHY, times).encode());
+    }
+
+    private void receive(byte[] heartbeat) {
+        lags.set(1, Heartbeat.decode(heartbeat).lag());
     }
 
     @Test
@@ -33,9 +36,9 @@ final class ReplicationLagTrackerTest {
     @Test
     void lag_ofNodeWithOlderRelease_isUnknown() {
         report(7);
-        lags.onHeartbeat(1, clocks.withTimes(0, HEARTBEAT));
+        receive(new byte[1 + 3 * Long.BYTES]); // only timestamps
         assertThat(lags.of(1)).isNull();
-        lags.onHeartbeat(1, HEARTBEAT);
+        receive(new byte[] {MessageKinds.HEARTBEAT});
         assertThat(lags.of(1)).isNull();
     }
 }

@@ -7,7 +7,6 @@ import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.replica.Replicas;
 import io.sierra.cluster.routing.Sender;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -55,10 +54,14 @@ public final class SimulatedNodeMonitor {
         heartbeats.tolerate(health::isOverloaded);
     }
 
-    private boolean sendHeartbeat(int node, byte[] heartbeat) {
-        byte[] withHealth = health.withHealth(heartbeat);
-        return sender.send(
-                node, Arrays.copyOf(withHealth, withHealth.length + ClockSkewEstimator.LENGTH));
+    private void sendHeartbeat(int node) {
+        Heartbeat heartbeat =
+                new Heartbeat(
+                        /* lag= */ 0,
+                        Heartbeat.Reach.SOME_LEADERS,
+                        health.ownHealth(),
+                        new Heartbeat.Timestamps(0, 0, 0));
+        var _ = sender.send(node, heartbeat.encode());
     }
 
     public void onHello(int node) {
@@ -69,7 +72,8 @@ public final class SimulatedNodeMonitor {
     public void onMessage(int node, byte[] message, long nowNanos) {
         heartbeats.onMessage(node, nowNanos);
         switch (message[0]) {
-            case MessageKinds.HEARTBEAT -> health.onHeartbeat(node, message);
+            case MessageKinds.HEARTBEAT ->
+                    health.onHeartbeat(node, Heartbeat.decode(message).health());
             case MessageKinds.METADATA -> remote.onMessage(node, message);
             default -> replicas.onMessages(node, ByteBuffer.wrap(message));
         }
