@@ -1,5 +1,6 @@
 package io.sierra.cluster.remote;
 
+import io.sierra.cluster.remote.ReadRequest.StreamProperty;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.EventId;
@@ -315,9 +316,15 @@ final class ClusterReader implements EventReader {
         if (isHere(partitionId, watermark)) {
             return store.streamVersion(streamId, partitionKey, watermark, hint);
         }
-        ReadRequest.PartitionBound part = new ReadRequest.PartitionBound(partitionId, watermark);
-        return others().ask(new ReadRequest.LastVersion(part, streamId, partitionKey), timeout)
-                .value();
+        return lookUp(StreamProperty.LAST_VERSION, streamId, partitionKey, watermark).value();
+    }
+
+    private ReadResponse.Found lookUp(
+            StreamProperty property, StreamId streamId, PartitionKey key, long watermark)
+            throws IOException {
+        ReadRequest.PartitionBound part =
+                new ReadRequest.PartitionBound(partitioning.partitionOf(key), watermark);
+        return others().ask(new ReadRequest.StreamLookup(property, part, streamId, key), timeout);
     }
 
     @Override
@@ -333,12 +340,8 @@ final class ClusterReader implements EventReader {
             return store.trimHistory(streamId, partitionKey, watermark);
         }
         try {
-            ReadRequest.PartitionBound part =
-                    new ReadRequest.PartitionBound(partitionId, watermark);
             ReadResponse.Found answer =
-                    others().ask(
-                                    new ReadRequest.TrimHistory(part, streamId, partitionKey),
-                                    timeout);
+                    lookUp(StreamProperty.TRIM_HISTORY, streamId, partitionKey, watermark);
             return new TrimTombstoneMetadata(
                     answer.value(),
                     new MessageReader(answer.events()).int64(),
@@ -356,12 +359,8 @@ final class ClusterReader implements EventReader {
             return store.lifeStart(streamId, partitionKey, watermark);
         }
         try {
-            ReadRequest request =
-                    new ReadRequest.GenerationStart(
-                            new ReadRequest.PartitionBound(partitionId, watermark),
-                            streamId,
-                            partitionKey);
-            return others().ask(request, timeout).value();
+            return lookUp(StreamProperty.GENERATION_START, streamId, partitionKey, watermark)
+                    .value();
         } catch (OlderReleaseException _) {
             return 0; // nothing can be trimmed while such an old node is a member
         }

@@ -65,6 +65,16 @@ sealed interface ReadRequest {
     /** A partition, and the exclusive end sequence up to which to read it. */
     record PartitionBound(int partitionId, long end) {}
 
+    /** A request that reads one partition. */
+    sealed interface SinglePartition extends ReadRequest {
+        PartitionBound part();
+
+        @Override
+        default List<PartitionBound> parts() {
+            return List.of(part());
+        }
+    }
+
     /** A stream scan over an inclusive version range, sent only by older releases. */
     record OldScanStream(
             PartitionBound part,
@@ -73,48 +83,28 @@ sealed interface ReadRequest {
             long first,
             long last,
             long count)
-            implements ReadRequest {
-        @Override
-        public List<PartitionBound> parts() {
-            return List.of(part);
-        }
-    }
+            implements SinglePartition {}
 
     /** A partition scan over an inclusive sequence range, sent only by older releases. */
     record OldScanPartition(PartitionBound part, long first, long last, long count)
-            implements ReadRequest {
-        @Override
-        public List<PartitionBound> parts() {
-            return List.of(part);
-        }
-    }
+            implements SinglePartition {}
 
     /** Requests the events of a stream in a range of versions. */
     record StreamEvents(
             PartitionBound part, StreamId streamId, PartitionKey key, ScanRange range, long count)
-            implements ReadRequest {
+            implements SinglePartition {
         @Override
         public @Nullable Capability needs() {
             return range.selection().hasText() ? Capability.SEARCH : null;
-        }
-
-        @Override
-        public List<PartitionBound> parts() {
-            return List.of(part);
         }
     }
 
     /** Requests the events of a partition in a range of sequences. */
     record PartitionEvents(PartitionBound part, ScanRange range, long count)
-            implements ReadRequest {
+            implements SinglePartition {
         @Override
         public @Nullable Capability needs() {
             return range.selection().hasText() ? Capability.SEARCH : null;
-        }
-
-        @Override
-        public List<PartitionBound> parts() {
-            return List.of(part);
         }
     }
 
@@ -137,50 +127,36 @@ sealed interface ReadRequest {
     /** A scan, and the time of the event before it; 0 if the first event is needed in any case. */
     record TimedScan(PartitionScan scan, long nanos) {}
 
-    /** Requests the version of a stream's last event. */
-    record LastVersion(PartitionBound part, StreamId streamId, PartitionKey key)
-            implements ReadRequest {
+    /** Requests one property of a stream. */
+    record StreamLookup(
+            StreamProperty property, PartitionBound part, StreamId streamId, PartitionKey key)
+            implements SinglePartition {
         @Override
-        public List<PartitionBound> parts() {
-            return List.of(part);
+        public @Nullable Capability needs() {
+            return property.needs;
+        }
+    }
+
+    /** The subject of a {@link StreamLookup}. */
+    enum StreamProperty {
+        /** The version of the stream's last event. */
+        LAST_VERSION(ReadRequest.LAST_VERSION, /* needs= */ null),
+        /** The version at which the stream's current generation starts. */
+        GENERATION_START(ReadRequest.GENERATION_START, Capability.LIVES),
+        /** The number of the stream's previous trim tombstone, and its latest trimmed time. */
+        TRIM_HISTORY(ReadRequest.TRIM_HISTORY, Capability.TRIM_TIMES);
+
+        private final int code;
+        private final @Nullable Capability needs;
+
+        StreamProperty(int code, @Nullable Capability needs) {
+            this.code = code;
+            this.needs = needs;
         }
     }
 
     /** Requests what has expired in a range of sequences; see {@link ExpiredRangeCodec}. */
-    record ExpiredEvents(PartitionBound part, long first, long end) implements ReadRequest {
-        @Override
-        public List<PartitionBound> parts() {
-            return List.of(part);
-        }
-    }
-
-    /** Requests the version at which a stream's current generation starts. */
-    record GenerationStart(PartitionBound part, StreamId streamId, PartitionKey key)
-            implements ReadRequest {
-        @Override
-        public List<PartitionBound> parts() {
-            return List.of(part);
-        }
-
-        @Override
-        public Capability needs() {
-            return Capability.LIVES;
-        }
-    }
-
-    /** Requests the number of a stream's previous trim tombstone and its latest trimmed time. */
-    record TrimHistory(PartitionBound part, StreamId streamId, PartitionKey key)
-            implements ReadRequest {
-        @Override
-        public List<PartitionBound> parts() {
-            return List.of(part);
-        }
-
-        @Override
-        public Capability needs() {
-            return Capability.TRIM_TIMES;
-        }
-    }
+    record ExpiredEvents(PartitionBound part, long first, long end) implements SinglePartition {}
 
     /** Requests an event by id; a match outside {@code parts} is also returned. */
     record FindEvent(List<PartitionBound> parts, EventId id) implements ReadRequest {}
@@ -214,12 +190,7 @@ sealed interface ReadRequest {
     }
 
     /** Asks a node to make a partition visible to its readers up to the given end. */
-    record MakeVisible(PartitionBound part) implements ReadRequest {
-        @Override
-        public List<PartitionBound> parts() {
-            return List.of(part);
-        }
-
+    record MakeVisible(PartitionBound part) implements SinglePartition {
         @Override
         public Capability needs() {
             return Capability.SHOW;
@@ -294,17 +265,9 @@ sealed interface ReadRequest {
                 write(out, request.range);
                 out.number(request.count);
             }
-            case LastVersion request -> {
-                write(out.code(LAST_VERSION), request.part);
-                out.streamId(request.streamId).partitionKey(request.key);
-            }
-            case GenerationStart request -> {
-                write(out.code(GENERATION_START), request.part);
-                out.streamId(request.streamId).partitionKey(request.key);
-            }
-            case TrimHistory request -> {
-                write(out.code(TRIM_HISTORY), request.part);
-                out.streamId(request.streamId).partitionKey(request.key);
+            case StreamLookup lookup -> {
+                write(out.code(lookup.property.code), lookup.part);
+                out.streamId(lookup.streamId).partitionKey(lookup.key);
             }
             case ExpiredEvents expired -> {
                 write(out.code(EXPIRED_RANGE), expired.part);
@@ -372,10 +335,9 @@ sealed interface ReadRequest {
                             in.number());
             case PARTITION_EVENTS, SEARCH_PARTITION ->
                     new PartitionEvents(part(in), range(in, code), in.number());
-            case LAST_VERSION -> new LastVersion(part(in), in.streamId(), in.partitionKey());
-            case GENERATION_START ->
-                    new GenerationStart(part(in), in.streamId(), in.partitionKey());
-            case TRIM_HISTORY -> new TrimHistory(part(in), in.streamId(), in.partitionKey());
+            case LAST_VERSION -> lookup(StreamProperty.LAST_VERSION, in);
+            case GENERATION_START -> lookup(StreamProperty.GENERATION_START, in);
+            case TRIM_HISTORY -> lookup(StreamProperty.TRIM_HISTORY, in);
             case EXPIRED_RANGE -> new ExpiredEvents(part(in), in.number(), in.number());
             case FIND_EVENT -> {
                 EventId id = in.eventId();
@@ -419,6 +381,10 @@ sealed interface ReadRequest {
             case AGED_END -> new AgedEnd(in.smallNumber(), in.number());
             default -> throw MessageReader.unknown("question", code);
         };
+    }
+
+    private static StreamLookup lookup(StreamProperty property, MessageReader in) {
+        return new StreamLookup(property, part(in), in.streamId(), in.partitionKey());
     }
 
     private static PartitionBound part(MessageReader in) {

@@ -299,16 +299,7 @@ final class RemoteReadService implements AutoCloseable {
                         .writeTo(out);
                 yield 0;
             }
-            case ReadRequest.LastVersion asked ->
-                    store.streamVersion(asked.streamId(), asked.key(), asked.part().end());
-            case ReadRequest.GenerationStart asked ->
-                    store.lifeStart(asked.streamId(), asked.key(), asked.part().end());
-            case ReadRequest.TrimHistory asked -> {
-                TrimTombstoneMetadata history =
-                        store.trimHistory(asked.streamId(), asked.key(), asked.part().end());
-                out.int64(history.previousNumber());
-                yield history.latestMillis();
-            }
+            case ReadRequest.StreamLookup lookup -> lookUp(lookup, out);
             case ReadRequest.ExpiredEvents(
                             ReadRequest.PartitionBound part,
                             long first,
@@ -338,6 +329,20 @@ final class RemoteReadService implements AutoCloseable {
                 parts.forEach(part -> ends.put(part.partitionId(), part.end()));
                 EraseStatusCodec.write(erasures.status(ends, streamId), out);
                 yield 0;
+            }
+        };
+    }
+
+    private long lookUp(ReadRequest.StreamLookup lookup, MessageWriter out) throws IOException {
+        StreamId streamId = lookup.streamId();
+        long end = lookup.part().end();
+        return switch (lookup.property()) {
+            case LAST_VERSION -> store.streamVersion(streamId, lookup.key(), end);
+            case GENERATION_START -> store.lifeStart(streamId, lookup.key(), end);
+            case TRIM_HISTORY -> {
+                TrimTombstoneMetadata history = store.trimHistory(streamId, lookup.key(), end);
+                out.int64(history.previousNumber());
+                yield history.latestMillis();
             }
         };
     }

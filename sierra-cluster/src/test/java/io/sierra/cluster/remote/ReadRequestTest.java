@@ -2,6 +2,8 @@ package io.sierra.cluster.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.membership.Capability;
+import io.sierra.cluster.remote.ReadRequest.StreamProperty;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.protocol.event.EventGrouping;
@@ -22,8 +24,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests the encoding of remote read requests, their responses, and partition metadata. */
@@ -45,7 +49,8 @@ final class ReadRequestTest {
                         PART, new ScanRange(0, Long.MAX_VALUE, false, new EventSelection(3, 4)), 0),
                 new ReadRequest.StreamEvents(PART, STREAM, STREAM.defaultPartitionKey(), search, 5),
                 new ReadRequest.PartitionEvents(PART, search, 5),
-                new ReadRequest.LastVersion(PART, STREAM, STREAM.defaultPartitionKey()),
+                new ReadRequest.StreamLookup(
+                        StreamProperty.LAST_VERSION, PART, STREAM, STREAM.defaultPartitionKey()),
                 new ReadRequest.FindEvent(parts, new EventId(-1, 2)),
                 new ReadRequest.FindStream(parts, STREAM),
                 new ReadRequest.ListStreams(
@@ -149,7 +154,11 @@ final class ReadRequestTest {
                 .isEqualTo("01" + part + "0173" + id + "060708");
         assertThat(hex(new ReadRequest.OldScanPartition(five, 6, 7, 8)::write))
                 .isEqualTo("02" + part + "060708");
-        assertThat(hex(new ReadRequest.LastVersion(five, stream, key)::write))
+        assertThat(
+                        hex(
+                                new ReadRequest.StreamLookup(
+                                                StreamProperty.LAST_VERSION, five, stream, key)
+                                        ::write))
                 .isEqualTo("03" + part + "0173" + id);
         assertThat(hex(new ReadRequest.FindEvent(parts, new EventId(3, 4))::write))
                 .isEqualTo("04" + id + "01" + part);
@@ -159,6 +168,24 @@ final class ReadRequestTest {
                 .isEqualTo("02" + "03776879");
         assertThat(hex(new PartitionMetadata(7, 3, 300, 2, 6, 5, List.of(3, 0))::write))
                 .isEqualTo("07" + "03" + "ac02" + "020605" + "020300");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"LAST_VERSION, 03,", "GENERATION_START, 18, LIVES", "TRIM_HISTORY, 1a, TRIM_TIMES"})
+    void streamLookup_hasTheReleasedCodeAndCapability(
+            StreamProperty property, String code, @Nullable Capability needs) {
+        ReadRequest request =
+                new ReadRequest.StreamLookup(
+                        property,
+                        new ReadRequest.PartitionBound(5, 300),
+                        StreamId.of("s"),
+                        new PartitionKey(3, 4));
+        String bytes = code + "05ac02" + "0173" + "0300000000000000" + "0400000000000000";
+
+        assertThat(hex(request::write)).isEqualTo(bytes);
+        assertThat(ReadRequest.read(new MessageReader(HexFormat.of().parseHex(bytes))))
+                .isEqualTo(request);
+        assertThat(request.needs()).isEqualTo(needs);
     }
 
     @Test
