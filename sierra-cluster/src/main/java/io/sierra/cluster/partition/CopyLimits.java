@@ -27,7 +27,7 @@ public final class CopyLimits {
     private final @Nullable CopyLimits node;
 
     private final Map<Integer, CopyLimits> buckets = new HashMap<>();
-    private final CopySweep sweep = new CopySweep();
+    private final LogCopySynchronizer synchronizer = new LogCopySynchronizer();
 
     /** When a copy of this bucket last made progress. */
     private long progressAt = Long.MIN_VALUE;
@@ -60,9 +60,9 @@ public final class CopyLimits {
         return progressAt;
     }
 
-    /** See {@link CopySweep#mustWait}. */
+    /** See {@link LogCopySynchronizer#mustWait}. */
     boolean mustWait(LeaderState.MemberProgress copy, int segment, long nowMillis) {
-        return node != null && sweep.mustWait(copy, segment, nowMillis);
+        return node != null && synchronizer.mustWait(copy, segment, nowMillis);
     }
 
     /** Tries to acquire a copy slot, which {@link #end} releases; returns true on success. */
@@ -76,7 +76,7 @@ public final class CopyLimits {
 
     synchronized void end() {
         if (--partitions == 0 && node != null) {
-            sweep.clear();
+            synchronizer.clear();
             node.end();
         }
     }

@@ -59,8 +59,8 @@ final class PeerLink {
     /** Guards {@link #writer}; held from the moment that messages leave the outbox. */
     private final ReentrantLock writing = new ReentrantLock();
 
-    private final FrameWriter writer;
-    private final FrameReader reader = new FrameReader(new IncomingHandler());
+    private final PeerFrameWriter writer;
+    private final PeerFrameReader reader = new PeerFrameReader(new IncomingHandler());
     private final Thread sender;
     @Published private volatile boolean finishing;
     @Published private volatile boolean closed;
@@ -81,7 +81,7 @@ final class PeerLink {
         this.address = address;
         this.id = id;
         this.owner = owner;
-        this.writer = new FrameWriter(this::write);
+        this.writer = new PeerFrameWriter(this::write);
         this.sender =
                 Thread.ofPlatform()
                         .daemon()
@@ -252,7 +252,7 @@ final class PeerLink {
         }
     }
 
-    private final class IncomingHandler implements FrameReader.Handler {
+    private final class IncomingHandler implements PeerFrameReader.Handler {
         @Override
         public void onHello(int number, int heardThere, byte[] hello) {
             acknowledged = heardThere;

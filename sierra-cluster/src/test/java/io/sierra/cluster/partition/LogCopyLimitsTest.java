@@ -77,16 +77,16 @@ final class LogCopyLimitsTest {
 
     @Test
     void copyThatIsAhead_waitsUntilTheSlowestAdvancesOrStalls() {
-        CopySweep sweep = new CopySweep();
+        LogCopySynchronizer synchronizer = new LogCopySynchronizer();
         var slow = new LeaderState.MemberProgress(new Member(1, 1), 1, new Message.Round(0, 0));
         var fast = new LeaderState.MemberProgress(new Member(2, 1), 1, new Message.Round(0, 0));
-        assertThat(sweep.mustWait(slow, 0, 0)).isFalse();
-        assertThat(sweep.mustWait(fast, 1, 0)).isFalse();
-        assertThat(sweep.mustWait(fast, 2, 0)).isTrue();
-        assertThat(sweep.mustWait(slow, 1, 0)).isFalse();
-        assertThat(sweep.mustWait(fast, 2, 0)).isFalse();
-        assertThat(sweep.mustWait(fast, 3, 2_000)).isTrue();
-        assertThat(sweep.mustWait(slow, 1, 4_000)).isFalse();
-        assertThat(sweep.mustWait(fast, 3, 4_000)).isFalse();
+        assertThat(synchronizer.mustWait(slow, 0, 0)).isFalse();
+        assertThat(synchronizer.mustWait(fast, 1, 0)).isFalse();
+        assertThat(synchronizer.mustWait(fast, 2, 0)).isTrue();
+        assertThat(synchronizer.mustWait(slow, 1, 0)).isFalse();
+        assertThat(synchronizer.mustWait(fast, 2, 0)).isFalse();
+        assertThat(synchronizer.mustWait(fast, 3, 2_000)).isTrue();
+        assertThat(synchronizer.mustWait(slow, 1, 4_000)).isFalse();
+        assertThat(synchronizer.mustWait(fast, 3, 4_000)).isFalse();
     }
 }

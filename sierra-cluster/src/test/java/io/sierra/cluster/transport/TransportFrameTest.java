@@ -10,14 +10,14 @@ import org.junit.jupiter.api.Test;
 
 class TransportFrameTest {
     private final List<byte[]> frames = new ArrayList<>();
-    private final FrameWriter writer =
-            new FrameWriter((array, length) -> frames.add(Arrays.copyOf(array, length)));
+    private final PeerFrameWriter writer =
+            new PeerFrameWriter((array, length) -> frames.add(Arrays.copyOf(array, length)));
 
     private final List<byte[]> messages = new ArrayList<>();
     private final List<String> hellos = new ArrayList<>();
-    private final FrameReader reader =
-            new FrameReader(
-                    new FrameReader.Handler() {
+    private final PeerFrameReader reader =
+            new PeerFrameReader(
+                    new PeerFrameReader.Handler() {
                         @Override
                         public void onHello(int number, int heard, byte[] hello) {
                             hellos.add(number + " " + heard + " " + hello.length);
@@ -38,7 +38,7 @@ class TransportFrameTest {
     void messagesOfAllSizes_roundTrip() {
         List<byte[]> sent = new ArrayList<>();
         for (int length :
-                List.of(0, 1, 1_000, FrameWriter.MAX_LENGTH, 7, 1_000_000, 40_000, 40_000, 3)) {
+                List.of(0, 1, 1_000, PeerFrameWriter.MAX_LENGTH, 7, 1_000_000, 40_000, 40_000, 3)) {
             sent.add(random(length));
         }
         sent.forEach(writer::message);
@@ -46,7 +46,7 @@ class TransportFrameTest {
 
         assertThat(frames).allMatch(this::read);
         assertThat(messages).containsExactlyElementsOf(sent);
-        assertThat(frames).allMatch(frame -> frame.length <= FrameWriter.MAX_LENGTH);
+        assertThat(frames).allMatch(frame -> frame.length <= PeerFrameWriter.MAX_LENGTH);
     }
 
     @Test

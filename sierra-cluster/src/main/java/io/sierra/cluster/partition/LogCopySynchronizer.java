@@ -8,7 +8,7 @@ import java.util.Map;
  * in the segments, so each segment is then read from the disk only once. Confined to the bucket's
  * thread.
  */
-final class CopySweep {
+final class LogCopySynchronizer {
     /** A copy that has been able to proceed for this long, but has not, no longer delays others. */
     private static final long STALL_MILLIS = 3_000;
 

@@ -28,7 +28,7 @@ import java.util.zip.CRC32C;
  *     17    … fragment
  * </pre>
  */
-final class FrameWriter {
+final class PeerFrameWriter {
     static final byte HELLO = 1;
     static final byte HEARD = 2;
     static final byte MESSAGES = 3;
@@ -53,7 +53,7 @@ final class FrameWriter {
     /** Last message number; starts at random so that fragments of different links never combine. */
     private int lastNumber = ThreadLocalRandom.current().nextInt();
 
-    FrameWriter(Output output) {
+    PeerFrameWriter(Output output) {
         this.output = output;
         begin(frame, MESSAGES);
     }

@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes the frames that a {@link FrameWriter} produces. Not thread-safe. */
-final class FrameReader {
+/** Decodes the frames that a {@link PeerFrameWriter} produces. Not thread-safe. */
+final class PeerFrameReader {
     interface Handler {
         void onHello(int number, int heard, byte[] hello);
 
@@ -23,13 +23,13 @@ final class FrameReader {
     private int incompleteNumber;
     private int incompleteEnd;
 
-    FrameReader(Handler handler) {
+    PeerFrameReader(Handler handler) {
         this.handler = handler;
     }
 
     /** Decodes a frame; returns false, with no effect, if it is corrupt. */
     boolean read(byte[] array, int offset, int length) {
-        if (length <= FrameWriter.KIND_OFFSET) {
+        if (length <= PeerFrameWriter.KIND_OFFSET) {
             return false;
         }
         ByteBuffer frame = ByteBuffer.wrap(array, offset, length);
@@ -40,15 +40,15 @@ final class FrameReader {
             return false;
         }
         switch (frame.get()) {
-            case FrameWriter.HELLO ->
+            case PeerFrameWriter.HELLO ->
                     handler.onHello(frame.getInt(), frame.getInt(), take(frame, frame.remaining()));
-            case FrameWriter.HEARD -> handler.onHeard(frame.getInt());
-            case FrameWriter.MESSAGES -> {
+            case PeerFrameWriter.HEARD -> handler.onHeard(frame.getInt());
+            case PeerFrameWriter.MESSAGES -> {
                 while (frame.hasRemaining()) {
                     handler.onMessage(take(frame, frame.getInt()));
                 }
             }
-            case FrameWriter.PART -> onPart(frame);
+            case PeerFrameWriter.PART -> onPart(frame);
             default -> {
                 return false;
             }
