@@ -329,17 +329,17 @@ final class LaterTombstoneScanner {
 
     private static byte[] payloadOf(FrameReader tombstone) {
         tombstone.moveToEvent(0);
-        byte[] payload = new byte[tombstone.payloadLengthBytes()];
-        tombstone.copyPayload(payload, 0);
-        return payload;
+        return tombstone.payloadBytes();
     }
 
     private void collectSnapshots(FrameReader frame, ScanResult scanned) throws IOException {
         for (frame.rewindEvents(); frame.nextEvent(); ) {
-            byte[] metadata = new byte[frame.metadataLengthBytes()];
-            frame.copyMetadata(metadata, 0);
             addSnapshot(
-                    scanned, frame.partitionId(), frame.streamId(), frame.partitionKey(), metadata);
+                    scanned,
+                    frame.partitionId(),
+                    frame.streamId(),
+                    frame.partitionKey(),
+                    frame.metadataBytes());
         }
     }
 

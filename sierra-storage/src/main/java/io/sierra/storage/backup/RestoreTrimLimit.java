@@ -1,5 +1,7 @@
 package io.sierra.storage.backup;
 
+import static io.sierra.storage.read.internal.EventViews.metadataOf;
+
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.internal.SnapshotStreamNaming;
 import io.sierra.storage.internal.SnapshotStreamNaming.Header;
@@ -125,10 +127,9 @@ record RestoreTrimLimit(long beforeVersion, String reason) {
                         /* count= */ Long.MAX_VALUE,
                         reader.watermark(stream.partitionId()),
                         event -> {
-                            byte[] metadata = new byte[event.metadataLengthBytes()];
-                            event.copyMetadata(metadata, 0);
                             visitor.visit(
-                                    event.streamVersion(), SnapshotStreamNaming.headerOf(metadata));
+                                    event.streamVersion(),
+                                    SnapshotStreamNaming.headerOf(metadataOf(event)));
                             return true;
                         });
     }

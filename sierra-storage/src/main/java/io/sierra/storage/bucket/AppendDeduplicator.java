@@ -214,8 +214,7 @@ final class AppendDeduplicator {
         if (!Deadline.isRecordStream(event.streamId())) {
             return event.metadata();
         }
-        byte[] metadata = new byte[stored.metadataLengthBytes()];
-        stored.copyMetadata(metadata, 0);
+        byte[] metadata = stored.metadataBytes();
         return Deadline.isStoredRecord(event.name(), metadata) ? metadata : event.metadata();
     }
 

@@ -1,5 +1,7 @@
 package io.sierra.storage.bucket;
 
+import static io.sierra.storage.read.internal.EventViews.payloadOf;
+
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.StreamId;
@@ -199,15 +201,13 @@ final class SegmentCompactor implements AutoCloseable {
                 Long.MAX_VALUE,
                 /* watermark= */ Long.MAX_VALUE,
                 event -> {
-                    byte[] payload = new byte[event.payloadLengthBytes()];
-                    event.copyPayload(payload, 0);
                     Erasure erasure =
                             Erasure.parse(
                                     partitionId,
                                     event.streamVersion(),
                                     openSegment,
                                     event.timestampNanos(),
-                                    payload);
+                                    payloadOf(event));
                     if (erasure != null && !isAlreadyApplied(erasure, reader)) {
                         onConfirmed(erasure);
                     }

@@ -150,15 +150,13 @@ public record Erasure(
                 && frame.nextEvent()
                 && frame.hasStreamId(STREAM.utf8())
                 && frame.hasPartitionKey(keyOf(frame.partitionId()))) {
-            byte[] payload = new byte[frame.payloadLengthBytes()];
-            frame.copyPayload(payload, 0);
             found =
                     parse(
                             frame.partitionId(),
                             frame.streamVersion(),
                             frame.segment().segmentNumber(),
                             frame.timestampNanos(),
-                            payload);
+                            frame.payloadBytes());
         }
         frame.rewindEvents();
         return found;

@@ -1,5 +1,7 @@
 package io.sierra.storage.read;
 
+import static io.sierra.storage.read.internal.EventViews.streamIdBytesOf;
+
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
@@ -208,9 +210,7 @@ public interface EventReader {
         boolean[] found = {false};
         EventVisitor search =
                 event -> {
-                    byte[] id = new byte[event.streamIdLengthBytes()];
-                    event.copyStreamId(id, 0);
-                    found[0] = Arrays.equals(id, streamId.utf8());
+                    found[0] = Arrays.equals(streamIdBytesOf(event), streamId.utf8());
                     return !found[0];
                 };
         for (int id = 0; id < watermarks.length && !found[0]; id++) {

@@ -622,9 +622,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
 
     @Override
     public byte[] storedName() {
-        byte[] name = new byte[frame().nameLengthBytes()];
-        frame().copyName(name, 0);
-        return name;
+        return frame().nameBytes();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.sierra.storage.read;
 
 import io.sierra.protocol.event.EventSelection;
+import io.sierra.protocol.internal.Internal;
 
 /**
  * The range, direction and filter of a stream or partition scan.
@@ -21,6 +22,12 @@ public record ScanRange(long first, long last, boolean isBackwards, EventSelecti
     /** Creates a range without a filter. */
     public ScanRange(long first, long last, boolean isBackwards) {
         this(first, last, isBackwards, EventSelection.ALL);
+    }
+
+    /** Returns the unfiltered range from {@code first} up to and including {@code last}. */
+    @Internal
+    public static ScanRange ascending(long first, long last) {
+        return new ScanRange(first, last, /* isBackwards= */ false);
     }
 
     public boolean contains(long number) {

@@ -741,6 +741,21 @@ public final class FrameReader {
         return copyOf(streamIdOffset(), streamIdLengthBytes());
     }
 
+    @Internal
+    public byte[] nameBytes() {
+        return copyOf(streamIdOffset() + streamIdLengthBytes(), nameLengthBytes());
+    }
+
+    @Internal
+    public byte[] metadataBytes() {
+        return copyOf(metadataOffset(), metadataLengthBytes());
+    }
+
+    @Internal
+    public byte[] payloadBytes() {
+        return copyOf(metadataOffset() + metadataLengthBytes(), payloadLengthBytes());
+    }
+
     public StreamId streamId() {
         if (streamIds == null) {
             streamIds = new StreamIdCache();

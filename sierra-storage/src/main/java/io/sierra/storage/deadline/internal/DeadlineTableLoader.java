@@ -1,5 +1,8 @@
 package io.sierra.storage.deadline.internal;
 
+import static io.sierra.storage.read.internal.EventViews.payloadOf;
+import static io.sierra.storage.read.internal.EventViews.streamIdOf;
+
 import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
@@ -11,7 +14,9 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ListedStream;
+import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.read.internal.FirstEvent;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -158,9 +163,7 @@ final class DeadlineTableLoader {
                 transactionId = event.transactionIdLeastSignificantBits();
                 transactionStart = sequence;
             }
-            byte[] name = new byte[event.streamIdLengthBytes()];
-            event.copyStreamId(name, 0);
-            StreamId stream = StreamId.ofUtf8(name);
+            StreamId stream = streamIdOf(event);
             if (Deadline.isRecordStream(stream)) {
                 long key = keyOf(Deadline.streamOf(stream), partitionId);
                 PendingDeadline set = PendingDeadline.of(event);
@@ -178,8 +181,7 @@ final class DeadlineTableLoader {
         }
 
         private void onTombstone(EventView event) {
-            byte[] payload = new byte[event.payloadLengthBytes()];
-            event.copyPayload(payload, 0);
+            byte[] payload = payloadOf(event);
             Erasure tombstone =
                     event.partitionKeyMostSignificantBits()
                                     == Erasure.keyOf(0).mostSignificantBits()
@@ -249,18 +251,13 @@ final class DeadlineTableLoader {
 
     /** Returns a part of the id of the transaction that ends at a sequence; 0 if there is none. */
     private long transactionBefore(int partitionId, long end) throws IOException {
-        long[] id = {0};
-        reader.scanPartition(
-                partitionId,
-                end - 1,
-                end - 1,
-                /* count= */ 1,
-                watermark(partitionId),
-                event -> {
-                    id[0] = event.transactionIdLeastSignificantBits();
-                    return false;
-                });
-        return id[0];
+        return FirstEvent.inPartition(
+                        reader,
+                        partitionId,
+                        ScanRange.ascending(end - 1, end - 1),
+                        watermark(partitionId),
+                        EventView::transactionIdLeastSignificantBits)
+                .orElse(0L);
     }
 
     private static int checksumOf(ByteBuffer bytes) {

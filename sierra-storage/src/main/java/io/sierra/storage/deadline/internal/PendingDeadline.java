@@ -1,5 +1,9 @@
 package io.sierra.storage.deadline.internal;
 
+import static io.sierra.storage.read.internal.EventViews.metadataOf;
+import static io.sierra.storage.read.internal.EventViews.partitionKeyOf;
+import static io.sierra.storage.read.internal.EventViews.payloadOf;
+import static io.sierra.storage.read.internal.EventViews.streamIdBytesOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.protocol.event.NewEvent;
@@ -14,6 +18,7 @@ import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -56,22 +61,15 @@ public record PendingDeadline(
 
     /** Parses an event. Returns null unless it is a record that sets a deadline, and not erased. */
     public static @Nullable PendingDeadline of(EventView event) {
-        byte[] stream = new byte[event.streamIdLengthBytes()];
-        byte[] payload = new byte[event.payloadLengthBytes()];
-        byte[] metadata = new byte[event.metadataLengthBytes()];
-        event.copyStreamId(stream, 0);
-        event.copyPayload(payload, 0);
-        event.copyMetadata(metadata, 0);
-        Deadline deadline = Deadline.parse(payload);
-        long version = Deadline.streamVersionIn(metadata);
+        byte[] stream = streamIdBytesOf(event);
+        Deadline deadline = Deadline.parse(payloadOf(event));
+        long version = Deadline.streamVersionIn(metadataOf(event));
         if (deadline == null || version < 0 || !Deadline.hasPrefix(stream, stream.length - 1)) {
             return null;
         }
         return new PendingDeadline(
                 Deadline.streamOf(StreamId.ofUtf8(stream)),
-                new PartitionKey(
-                        event.partitionKeyMostSignificantBits(),
-                        event.partitionKeyLeastSignificantBits()),
+                partitionKeyOf(event),
                 version,
                 TimeUnit.NANOSECONDS.toMillis(event.timestampNanos()),
                 Deadline.pairedId(
@@ -85,20 +83,16 @@ public record PendingDeadline(
     /** Returns the deadline of a record stream that is pending at a watermark, or null. */
     public static @Nullable PendingDeadline find(
             EventReader reader, ListedStream records, long watermark) throws IOException {
-        @Nullable PendingDeadline[] found = new PendingDeadline[1];
         PartitionKey key = records.partitionKey();
-        var _ =
-                reader.scanStream(
-                        records.streamId(),
-                        key,
-                        BACKWARDS,
-                        /* count= */ 1,
-                        watermark,
-                        event -> {
-                            found[0] = of(event);
-                            return false;
-                        });
-        PendingDeadline last = found[0];
+        PendingDeadline last =
+                FirstEvent.inStream(
+                                reader,
+                                records.streamId(),
+                                key,
+                                BACKWARDS,
+                                watermark,
+                                PendingDeadline::of)
+                        .orElse(null);
         return last != null
                         && reader.streamVersion(last.streamId, key, watermark)
                                 == last.streamVersion()

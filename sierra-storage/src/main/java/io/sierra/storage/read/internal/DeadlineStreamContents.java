@@ -1,5 +1,9 @@
 package io.sierra.storage.read.internal;
 
+import static io.sierra.storage.read.internal.EventViews.metadataOf;
+import static io.sierra.storage.read.internal.EventViews.partitionKeyOf;
+import static io.sierra.storage.read.internal.EventViews.streamIdOf;
+
 import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
@@ -20,17 +24,10 @@ public enum DeadlineStreamContents {
     public static DeadlineStreamContents of(EventView event) {
         byte[] name = event.storedName();
         if (!event.isErased()) {
-            byte[] metadata = new byte[event.metadataLengthBytes()];
-            event.copyMetadata(metadata, 0);
-            return Deadline.isStoredRecord(name, metadata) ? RECORDS : ORDINARY_EVENTS;
+            return Deadline.isStoredRecord(name, metadataOf(event)) ? RECORDS : ORDINARY_EVENTS;
         }
-        byte[] stream = new byte[event.streamIdLengthBytes()];
-        event.copyStreamId(stream, 0);
-        PartitionKey key =
-                new PartitionKey(
-                        event.partitionKeyMostSignificantBits(),
-                        event.partitionKeyLeastSignificantBits());
-        return Deadline.isRecordName(name) && Deadline.isRecordKey(StreamId.ofUtf8(stream), key)
+        return Deadline.isRecordName(name)
+                        && Deadline.isRecordKey(streamIdOf(event), partitionKeyOf(event))
                 ? NOTHING
                 : ORDINARY_EVENTS;
     }

@@ -150,9 +150,7 @@ public final class TombstoneIndex {
                 Erasure tombstone = frame.firstSequence() < watermark ? Erasure.in(frame) : null;
                 if (tombstone != null) {
                     frame.moveToEvent(0);
-                    byte[] payload = new byte[frame.payloadLengthBytes()];
-                    frame.copyPayload(payload, 0);
-                    details = TrimTombstoneMetadata.parse(payload);
+                    details = TrimTombstoneMetadata.parse(frame.payloadBytes());
                     return tombstone;
                 }
             }

@@ -1,0 +1,61 @@
+package io.sierra.storage.read.internal;
+
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ScanRange;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the first event of a range, in scan direction, and maps the event to a value. The result is
+ * empty if the scan's first page has no event, or if the mapper returns null. The mapper must not
+ * retain its {@link EventView}.
+ */
+public final class FirstEvent {
+    private FirstEvent() {}
+
+    public static <T> Optional<T> inStream(
+            EventReader reader,
+            StreamId streamId,
+            PartitionKey key,
+            ScanRange versions,
+            long watermark,
+            Function<EventView, @Nullable T> mapper)
+            throws IOException {
+        Visitor<T> visitor = new Visitor<>(mapper);
+        var _ = reader.scanStream(streamId, key, versions, /* count= */ 1, watermark, visitor);
+        return Optional.ofNullable(visitor.value);
+    }
+
+    public static <T> Optional<T> inPartition(
+            EventReader reader,
+            int partitionId,
+            ScanRange sequences,
+            long watermark,
+            Function<EventView, @Nullable T> mapper)
+            throws IOException {
+        Visitor<T> visitor = new Visitor<>(mapper);
+        var _ = reader.scanPartition(partitionId, sequences, /* count= */ 1, watermark, visitor);
+        return Optional.ofNullable(visitor.value);
+    }
+
+    private static final class Visitor<T> implements EventVisitor {
+        private final Function<EventView, @Nullable T> mapper;
+        private @Nullable T value;
+
+        Visitor(Function<EventView, @Nullable T> mapper) {
+            this.mapper = mapper;
+        }
+
+        @Override
+        public boolean onEvent(EventView event) {
+            value = mapper.apply(event);
+            return false;
+        }
+    }
+}
