@@ -8,6 +8,7 @@ import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.internal.CompressionStatus;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -16,7 +17,7 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
 /** A one-partition store with the zstd codec, whose background work runs only on request. */
-final class CompressionFixture implements AutoCloseable {
+public final class CompressionFixture implements AutoCloseable {
     static final StoreOptions OPTIONS = TestOptions.smallSegments(1, 1).withEraseDelayMillis(0);
     static final StreamId PERSON = StreamId.of("person");
     static final String SECRET = "Erika Mustermann, Heidestrasse 17";
@@ -38,6 +39,15 @@ final class CompressionFixture implements AutoCloseable {
                         () -> now,
                         /* seed= */ device.list("").size());
         store.setSegmentCodec(SegmentCodec.ZSTD);
+    }
+
+    /** Returns a closed store whose first segment is compressed. */
+    public static Device compressedStore() throws IOException {
+        try (CompressionFixture fixture = new CompressionFixture(new MemoryDevice())) {
+            fixture.fill();
+            assertThat(fixture.compress().compressedSegments()).isOne();
+            return fixture.device;
+        }
     }
 
     /** Fills most of a segment with orders and with pairs of events that contain the secret. */

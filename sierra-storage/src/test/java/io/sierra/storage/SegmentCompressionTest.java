@@ -272,6 +272,45 @@ final class SegmentCompressionTest {
     }
 
     @Test
+    void backupAndRestore_keepTheCompressedBytes() throws IOException {
+        MemoryDevice target = new MemoryDevice();
+        BackupManifest backup = backUp(compressed, target);
+        MemoryDevice restored = new MemoryDevice();
+        try (BackupTarget backups = BackupTarget.open(target)) {
+            assertThat(Restore.restore(backups, backup, restored, BackupListener.NONE)).isEmpty();
+        }
+        assertThat(storedBytes(restored)).isEqualTo(storedBytes(compressed));
+        BackupSimulator.assertVerifies(restored);
+    }
+
+    @Test
+    void repair_findsNothingInAnIntactStore_andRestoresRecordsFromACompressedBackup()
+            throws IOException {
+        MemoryDevice target = new MemoryDevice();
+        var _ = backUp(compressed, target);
+        MemoryDevice disk = compressed.copy();
+        try (BackupTarget backups = BackupTarget.open(target);
+                StoreFiles files = StoreFiles.open(disk)) {
+            assertThat(
+                            RepairPlanner.plan(
+                                            files, Optional.of(backups), Optional.empty(), _ -> {})
+                                    .isEmpty())
+                    .isTrue();
+
+            overwrite(disk, 8_192, new byte[4_096]);
+            RepairPlan plan =
+                    RepairPlanner.plan(files, Optional.of(backups), Optional.empty(), _ -> {});
+            assertThat(plan.segments()).hasSize(1);
+            assertThat(plan.lost()).isEmpty();
+            RepairRun.carryOut(files, plan, Instant.EPOCH, _ -> {});
+        }
+        BackupSimulator.assertVerifies(disk.copy());
+        try (CompressionFixture fixture = new CompressionFixture(disk)) {
+            assertThat(fixture.payloads()).isEqualTo(PAYLOADS);
+        }
+    }
+
+    @Test
     void metaFileFromAnOlderBackup_regainsTheFeature() throws IOException {
         MemoryDevice target = new MemoryDevice();
         var _ = backUp(PLAIN, target);

@@ -2,9 +2,8 @@ package io.sierra.storage.backup;
 
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.internal.ForwardingFile;
 import java.io.IOException;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
@@ -13,8 +12,7 @@ import java.util.Optional;
  * FUSE mount, the open file then becomes unreadable. Compaction replaces the segment's link first,
  * so a changed link distinguishes such a failure from corruption.
  */
-final class ColdSegmentFile implements DeviceFile {
-    private final DeviceFile file;
+final class ColdSegmentFile extends ForwardingFile {
     private final Link link;
 
     /**
@@ -53,7 +51,7 @@ final class ColdSegmentFile implements DeviceFile {
     }
 
     private ColdSegmentFile(DeviceFile file, Link link) {
-        this.file = file;
+        super(file);
         this.link = link;
     }
 
@@ -68,11 +66,6 @@ final class ColdSegmentFile implements DeviceFile {
             throw e;
         }
         return link.target.isPresent() ? new ColdSegmentFile(file, link) : file;
-    }
-
-    @Override
-    public String name() {
-        return file.name();
     }
 
     @Override
@@ -92,42 +85,7 @@ final class ColdSegmentFile implements DeviceFile {
     }
 
     @Override
-    public void awaitEndOfErrors() {
-        file.awaitEndOfErrors();
-    }
-
-    @Override
-    public MemorySegment map(long fileOffset, long lengthBytes, Arena arena) throws IOException {
-        return file.map(fileOffset, lengthBytes, arena);
-    }
-
-    @Override
-    public boolean isPacked() {
-        return file.isPacked();
-    }
-
-    @Override
     public DeviceFile stored() {
         return new ColdSegmentFile(file.stored(), link);
-    }
-
-    @Override
-    public void close() throws IOException {
-        file.close();
-    }
-
-    @Override
-    public void setSize(long sizeBytes) {
-        throw PinnedSegmentDevice.readOnly();
-    }
-
-    @Override
-    public void write(ByteBuffer source, long fileOffset) {
-        throw PinnedSegmentDevice.readOnly();
-    }
-
-    @Override
-    public void sync() {
-        throw PinnedSegmentDevice.readOnly();
     }
 }

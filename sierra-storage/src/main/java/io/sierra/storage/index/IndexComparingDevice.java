@@ -2,13 +2,12 @@ package io.sierra.storage.index;
 
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.internal.ForwardingFile;
+import io.sierra.storage.io.internal.ReadOnlyDevice;
 import java.io.IOException;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -16,15 +15,14 @@ import org.jspecify.annotations.Nullable;
  * A device that compares written bytes with the existing index file instead of storing them. This
  * works because the same frames always produce a byte-identical index.
  */
-final class IndexComparingDevice implements Device {
-    private final Device device;
+final class IndexComparingDevice extends ReadOnlyDevice {
     private final LongConsumer bytesRead;
 
     private @Nullable ComparingFile currentFile;
 
     /** Wraps a device. {@code bytesRead} receives the byte count of each read. */
     IndexComparingDevice(Device device, LongConsumer bytesRead) {
-        this.device = device;
+        super(device);
         this.bytesRead = bytesRead;
     }
 
@@ -55,13 +53,12 @@ final class IndexComparingDevice implements Device {
         return file;
     }
 
-    private static final class ComparingFile implements DeviceFile {
-        private final DeviceFile actual;
+    private static final class ComparingFile extends ForwardingFile {
         private final LongConsumer bytesRead;
         private long end;
 
         ComparingFile(DeviceFile actual, LongConsumer bytesRead) {
-            this.actual = actual;
+            super(actual);
             this.bytesRead = bytesRead;
         }
 
@@ -70,7 +67,7 @@ final class IndexComparingDevice implements Device {
             byte[] wanted = new byte[expected.remaining()];
             expected.get(wanted);
             byte[] found = new byte[wanted.length];
-            int count = actual.read(ByteBuffer.wrap(found), fileOffset);
+            int count = file.read(ByteBuffer.wrap(found), fileOffset);
             IndexBlock.matchTrailerFormat(wanted, found);
             int difference = Arrays.mismatch(wanted, 0, count, found, 0, count);
             if (difference >= 0) {
@@ -96,43 +93,22 @@ final class IndexComparingDevice implements Device {
         }
 
         void requireEnd() throws IOException {
-            if (actual.size() != end) {
+            if (file.size() != end) {
                 throw new DifferenceException(
                         end,
                         "should be the end of the file, but the file is %d bytes long"
-                                .formatted(actual.size()));
+                                .formatted(file.size()));
             }
         }
 
         @Override
-        public String name() {
-            return actual.name();
-        }
-
-        @Override
-        public long size() throws IOException {
-            return actual.size();
+        public DeviceFile stored() {
+            return this;
         }
 
         @Override
         public void setSize(long sizeBytes) {
             throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public int read(ByteBuffer target, long fileOffset) throws IOException {
-            return actual.read(target, fileOffset);
-        }
-
-        @Override
-        public MemorySegment map(long fileOffset, long lengthBytes, Arena arena)
-                throws IOException {
-            return actual.map(fileOffset, lengthBytes, arena);
-        }
-
-        @Override
-        public void close() throws IOException {
-            actual.close();
         }
     }
 
@@ -157,45 +133,5 @@ final class IndexComparingDevice implements Device {
     @Override
     public void syncDirectory(String directory) {
         // nothing was changed
-    }
-
-    @Override
-    public void lock() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public DeviceFile open(String path) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public DeviceFile openForReading(String path) throws IOException {
-        return device.openForReading(path);
-    }
-
-    @Override
-    public boolean exists(String path) throws IOException {
-        return device.exists(path);
-    }
-
-    @Override
-    public List<String> list(String directory) throws IOException {
-        return device.list(directory);
-    }
-
-    @Override
-    public long usableBytes() throws IOException {
-        return device.usableBytes();
-    }
-
-    @Override
-    public String describe(String path) {
-        return device.describe(path);
-    }
-
-    @Override
-    public void close() {
-        // the caller owns the wrapped device
     }
 }

@@ -2,22 +2,21 @@ package io.sierra.storage.repair;
 
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.internal.ReadOnlyDevice;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
 /** A read-only view of a store with patches applied in memory; the disk is not changed. */
-final class PatchedStoreView implements Device {
-    private final Device device;
+final class PatchedStoreView extends ReadOnlyDevice {
     private final Map<String, List<SegmentPatch>> patches = new HashMap<>();
 
     PatchedStoreView(Device device) {
-        this.device = device;
+        super(device);
     }
 
     /** Adds a patch on top of the file's earlier patches. */
@@ -58,67 +57,4 @@ final class PatchedStoreView implements Device {
         }
         return List.copyOf(names);
     }
-
-    @Override
-    public Optional<String> linkTarget(String path) throws IOException {
-        return device.linkTarget(path);
-    }
-
-    @Override
-    public long usableBytes() throws IOException {
-        return device.usableBytes();
-    }
-
-    @Override
-    public String describe(String path) {
-        return device.describe(path);
-    }
-
-    @Override
-    public Optional<String> lockHolder() {
-        return Optional.empty();
-    }
-
-    @Override
-    public void lock() {
-        throw readOnly();
-    }
-
-    @Override
-    public DeviceFile create(String path) {
-        throw readOnly();
-    }
-
-    @Override
-    public DeviceFile open(String path) {
-        throw readOnly();
-    }
-
-    @Override
-    public void createDirectories(String directory) {
-        throw readOnly();
-    }
-
-    @Override
-    public void rename(String from, String to) {
-        throw readOnly();
-    }
-
-    @Override
-    public void delete(String path) {
-        throw readOnly();
-    }
-
-    @Override
-    public void syncDirectory(String directory) {
-        throw readOnly();
-    }
-
-    private static UnsupportedOperationException readOnly() {
-        return new UnsupportedOperationException("the view of a repair plan is read-only");
-    }
-
-    /** Leaves the underlying device open. */
-    @Override
-    public void close() {}
 }

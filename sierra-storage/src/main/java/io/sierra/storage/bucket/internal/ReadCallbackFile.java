@@ -1,16 +1,19 @@
 package io.sierra.storage.bucket.internal;
 
-import io.sierra.storage.io.CompressedSegment;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.PackedTable;
+import io.sierra.storage.io.internal.ForwardingFile;
 import java.io.IOException;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
-import org.jspecify.annotations.Nullable;
 
 /** A file that runs a callback after each read. */
-record ReadCallbackFile(DeviceFile file, Runnable afterRead) implements DeviceFile {
+final class ReadCallbackFile extends ForwardingFile {
+    private final Runnable afterRead;
+
+    ReadCallbackFile(DeviceFile file, Runnable afterRead) {
+        super(file);
+        this.afterRead = afterRead;
+    }
+
     @Override
     public int read(ByteBuffer target, long fileOffset) throws IOException {
         int length = file.read(target, fileOffset);
@@ -21,75 +24,5 @@ record ReadCallbackFile(DeviceFile file, Runnable afterRead) implements DeviceFi
     @Override
     public DeviceFile stored() {
         return new ReadCallbackFile(file.stored(), afterRead);
-    }
-
-    @Override
-    public String name() {
-        return file.name();
-    }
-
-    @Override
-    public int blockBytes() {
-        return file.blockBytes();
-    }
-
-    @Override
-    public long size() throws IOException {
-        return file.size();
-    }
-
-    @Override
-    public void setSize(long sizeBytes) throws IOException {
-        file.setSize(sizeBytes);
-    }
-
-    @Override
-    public void write(ByteBuffer source, long fileOffset) throws IOException {
-        file.write(source, fileOffset);
-    }
-
-    @Override
-    public void awaitEndOfErrors() {
-        file.awaitEndOfErrors();
-    }
-
-    @Override
-    public void sync() throws IOException {
-        file.sync();
-    }
-
-    @Override
-    public boolean isInPlace() {
-        return file.isInPlace();
-    }
-
-    @Override
-    public MemorySegment map(long fileOffset, long lengthBytes, Arena arena) throws IOException {
-        return file.map(fileOffset, lengthBytes, arena);
-    }
-
-    @Override
-    public MemorySegment mapAll(Arena arena) throws IOException {
-        return file.mapAll(arena);
-    }
-
-    @Override
-    public @Nullable PackedTable piecesIn(MemorySegment mapped) {
-        return file.piecesIn(mapped);
-    }
-
-    @Override
-    public @Nullable CompressedSegment compression() {
-        return file.compression();
-    }
-
-    @Override
-    public boolean isPacked() {
-        return file.isPacked();
-    }
-
-    @Override
-    public void close() throws IOException {
-        file.close();
     }
 }

@@ -1,4 +1,4 @@
-/** The byte layout of frames and of their compressed records. Not public API. */
+/** The byte layout of frames and compressed records, and base classes of views. Not public API. */
 @NullMarked
 package io.sierra.storage.io.internal;
 
