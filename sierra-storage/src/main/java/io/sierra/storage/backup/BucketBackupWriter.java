@@ -13,12 +13,10 @@ import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.erase.GoneRuns;
 import io.sierra.storage.erase.SegmentEraser;
-import io.sierra.storage.index.WritePace;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileWindow;
-import io.sierra.storage.io.PackedFile;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.DamagedRange;
@@ -433,20 +431,13 @@ final class BucketBackupWriter implements AutoCloseable {
     /** Rewrites a segment copy without deleted data; {@code packs} also omits the gaps. */
     private SegmentCopy compact(SegmentCopy copy, SegmentId id, SegmentEraser eraser, boolean packs)
             throws IOException {
-        String path = temporaryPath();
-        if (packs) {
-            eraser.writePacked(
-                    target.open(copy),
-                    copy.lengthBytes(),
-                    createdAtNanos,
-                    target.device(),
-                    path,
-                    () -> WritePace.PROMPT);
-        } else {
-            eraser.write(
-                    target.open(copy), copy.lengthBytes(), createdAtNanos, target.device(), path);
-        }
-        eraser.verify(PackedFile.of(target.device().openForReading(path)), copy.lengthBytes());
+        eraser.rewrite(
+                target.open(copy),
+                copy.lengthBytes(),
+                createdAtNanos,
+                packs,
+                target.device(),
+                temporaryPath());
         String identity =
                 BackupSnapshotPosition.identity(
                         id, createdAtNanos, LogEnd.of(copy.lengthBytes(), List.of()));

@@ -8,12 +8,10 @@ import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.internal.LaterDeletions;
 import io.sierra.storage.bucket.Reindex;
 import io.sierra.storage.erase.SegmentEraser;
-import io.sierra.storage.index.WritePace;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileDevice;
-import io.sierra.storage.io.PackedFile;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -325,12 +323,8 @@ public final class Restore {
             throws IOException {
         String path = id.dataFile() + AtomicFile.TEMPORARY_SUFFIX;
         DeviceFile file = device.openForReading(id.dataFile());
-        if (file.compression() == null) {
-            eraser.write(file, dataEnd, nowNanos, device, path);
-        } else { // the disk may lack space for the uncompressed segments
-            eraser.writePacked(file, dataEnd, nowNanos, device, path, () -> WritePace.PROMPT);
-        }
-        eraser.verify(PackedFile.of(device.openForReading(path)), dataEnd);
+        boolean packs = file.compression() != null; // the disk may lack space for uncompressed data
+        eraser.rewrite(file, dataEnd, nowNanos, packs, device, path);
         device.rename(path, id.dataFile());
         device.syncDirectory(id.directory());
     }

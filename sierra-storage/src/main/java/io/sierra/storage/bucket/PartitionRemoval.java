@@ -5,7 +5,6 @@ import io.sierra.storage.bucket.internal.BucketSwap;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.IndexOptions;
-import io.sierra.storage.index.WritePace;
 import java.io.IOException;
 import java.util.Set;
 import java.util.TreeSet;
@@ -145,7 +144,7 @@ public final class PartitionRemoval {
             phase.set(Phase.DONE);
         } else if (now == Phase.COPYING) {
             try {
-                if (copyNext(rounds == 1 ? WritePace.STEADY : WritePace.PROMPT)) {
+                if (copyNext(/* isUrgent= */ rounds != 1)) {
                     return true;
                 }
                 // The reopened bucket catalogues the segments of later rounds.
@@ -162,8 +161,8 @@ public final class PartitionRemoval {
         return false;
     }
 
-    private boolean copyNext(WritePace pace) throws IOException {
-        return staged.copyNext(target.segments() - 1, target.openSegmentBytes(), pace);
+    private boolean copyNext(boolean isUrgent) throws IOException {
+        return staged.copyNext(target.segments() - 1, target.openSegmentBytes(), isUrgent);
     }
 
     private boolean swapFiles(BucketStore store) {
@@ -174,7 +173,7 @@ public final class PartitionRemoval {
             staged.rewind();
             boolean hasMore = true;
             while (hasMore) {
-                hasMore = copyNext(WritePace.PROMPT);
+                hasMore = copyNext(/* isUrgent= */ true);
             }
             EraseNotes.read(files.device(), bucket.bucketId()).remove(removed);
             files.device().requireLock();

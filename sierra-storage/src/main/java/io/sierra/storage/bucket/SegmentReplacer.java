@@ -8,7 +8,7 @@ import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.erase.GoneRuns;
 import io.sierra.storage.erase.PacedReading;
 import io.sierra.storage.erase.SegmentEraser;
-import io.sierra.storage.index.WritePace;
+import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.log.SegmentEnd;
 import io.sierra.storage.segment.CorruptSegmentException;
@@ -37,6 +37,9 @@ final class SegmentReplacer {
     private final GoneRuns.LastVersions lastVersions;
     private final BooleanSupplier isClosed;
     private final String temporaryPath;
+
+    /** Reports each read as progress, so that a long compaction is not taken for a stall. */
+    private final Device watchedDevice;
 
     @Published private volatile boolean hasReplaced;
 
@@ -72,6 +75,7 @@ final class SegmentReplacer {
         this.lastVersions = lastVersions;
         this.isClosed = isClosed;
         this.temporaryPath = SegmentId.bucketDirectory(bucketId) + "/erasing.evts";
+        this.watchedDevice = archive.stalls().reporting(files.device());
     }
 
     /** Deletes the temporary file of an interrupted compaction. */
@@ -133,7 +137,7 @@ final class SegmentReplacer {
         SegmentEraser eraser = plan.eraser();
         if (plan.isNeeded()) {
             archive.beforeErasing(segment.segmentNumber());
-            write(eraser, segment, end.dataEnd(), tombstones, isUrgent);
+            write(eraser, segment, end.dataEnd(), tombstones);
         }
         // Unconditional, because an earlier attempt may have stopped right after its rename.
         files.mappings().invalidate(segment.dataFile());
@@ -203,22 +207,17 @@ final class SegmentReplacer {
     }
 
     /** Writes and verifies the new file, and renames it over the old file. */
-    private void write(
-            SegmentEraser eraser,
-            SegmentId segment,
-            long dataEnd,
-            Erasures tombstones,
-            BooleanSupplier isUrgent)
+    private void write(SegmentEraser eraser, SegmentId segment, long dataEnd, Erasures tombstones)
             throws IOException {
         try {
-            eraser.writePacked(
+            long nowNanos = TimeUnit.MILLISECONDS.toNanos(files.clock().millis());
+            eraser.rewrite(
                     open(segment),
                     dataEnd,
-                    TimeUnit.MILLISECONDS.toNanos(files.clock().millis()),
-                    files.device(),
-                    temporaryPath,
-                    () -> isUrgent.getAsBoolean() ? WritePace.PROMPT : WritePace.STEADY);
-            eraser.verify(open(temporaryPath), dataEnd);
+                    nowNanos,
+                    /* packs= */ true,
+                    watchedDevice,
+                    temporaryPath);
             if (tombstones.hasExpiries()) {
                 catalogue
                         .get()
@@ -237,10 +236,6 @@ final class SegmentReplacer {
     }
 
     private DeviceFile open(SegmentId segment) throws IOException {
-        return open(segment.dataFile());
-    }
-
-    private DeviceFile open(String path) throws IOException {
-        return archive.stalls().reporting(files.device().openForReading(path));
+        return watchedDevice.openForReading(segment.dataFile());
     }
 }

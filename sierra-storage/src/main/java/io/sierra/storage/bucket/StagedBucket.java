@@ -9,7 +9,6 @@ import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.IndexFiles;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.IndexStatus;
-import io.sierra.storage.index.WritePace;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.read.BucketReader;
@@ -52,7 +51,7 @@ final class StagedBucket implements AutoCloseable {
     }
 
     /** Copies or indexes one segment. Returns false once the copy has reached the given end. */
-    boolean copyNext(int openSegment, long openEnd, WritePace pace) throws IOException {
+    boolean copyNext(int openSegment, long openEnd, boolean isUrgent) throws IOException {
         if (copiedSegments <= openSegment) {
             SegmentId segment = source.segment(bucketId, copiedSegments);
             boolean isOpen = copiedSegments == openSegment;
@@ -63,7 +62,7 @@ final class StagedBucket implements AutoCloseable {
                             : SegmentHeader.read(source.device(), segment.next(), source.storeId())
                                     .previousDataEnd(),
                     isOpen,
-                    pace);
+                    isUrgent);
             copiedSegments++;
         } else if (indexedSegments < openSegment) {
             new IndexFiles(
@@ -93,7 +92,7 @@ final class StagedBucket implements AutoCloseable {
                 staged, bucketId, logs, DamageNotes.read(staged.device(), bucketId, logs.keySet()));
     }
 
-    private void copy(SegmentId segment, long end, boolean isOpen, WritePace pace)
+    private void copy(SegmentId segment, long end, boolean isOpen, boolean isUrgent)
             throws IOException {
         Device from = source.device();
         Device to = staged.device();
@@ -105,23 +104,22 @@ final class StagedBucket implements AutoCloseable {
         SegmentEraser eraser =
                 new SegmentEraser(segment, _ -> false, _ -> false)
                         .removing(removed)
-                        .restingUnless(() -> pace == WritePace.PROMPT);
+                        .restingUnless(() -> isUrgent);
         to.createDirectories(segment.directory());
+        if (!isOpen) {
+            GoneRuns mergedFillers = new GoneRuns(_ -> false, (_, _, _) -> false);
+            var _ =
+                    eraser.expiring(_ -> false, mergedFillers)
+                            .isNeeded(from.openForReading(path), end);
+        }
+        eraser.rewrite(from.openForReading(path), end, now, /* packs= */ !isOpen, to, path);
         if (isOpen) {
-            eraser.write(from.openForReading(path), end, now, to, path);
             try (DeviceFile file = to.open(path)) { // a file must not end with an entry
                 file.setSize(
                         Math.min(end + FrameEncoder.lengthOfEmpty(), source.segmentSizeBytes()));
                 file.sync();
             }
-        } else {
-            GoneRuns mergedFillers = new GoneRuns(_ -> false, (_, _, _) -> false);
-            var _ =
-                    eraser.expiring(_ -> false, mergedFillers)
-                            .isNeeded(from.openForReading(path), end);
-            eraser.writePacked(from.openForReading(path), end, now, to, path, () -> pace);
         }
-        eraser.verify(to.openForReading(path), end);
         to.syncDirectory(segment.directory());
         staged.mappings().invalidate(path);
     }

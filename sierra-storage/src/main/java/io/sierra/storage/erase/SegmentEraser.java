@@ -223,6 +223,33 @@ public final class SegmentEraser {
     }
 
     /**
+     * Writes and syncs the new file, and verifies the file by reading it back. Closes the source.
+     * The caller renames the file, and syncs its directory. Packing is throttled by {@link
+     * #restingUnless}.
+     *
+     * @param packs true for the layout of {@link #writePacked}, false for an unpacked file
+     */
+    @Internal
+    public void rewrite(
+            DeviceFile source,
+            long dataEnd,
+            long nowNanos,
+            boolean packs,
+            Device target,
+            String path)
+            throws IOException {
+        if (packs) {
+            Supplier<WritePace> pace =
+                    () -> isUrgent.getAsBoolean() ? WritePace.PROMPT : WritePace.STEADY;
+            writePacked(source, dataEnd, nowNanos, target, path, pace);
+        } else {
+            write(source, dataEnd, nowNanos, target, path);
+        }
+        // A device recognizes a packed file only by its final name.
+        verify(PackedFile.of(target.openForReading(path)), dataEnd);
+    }
+
+    /**
      * Writes and syncs a {@link PackedFile}, which omits the space of removed events. An intact
      * compressed source gives a compressed file instead. The file's name is not synced. Closes the
      * source.

@@ -1,6 +1,9 @@
 package io.sierra.storage.bucket.internal;
 
+import io.sierra.storage.internal.RedirectedDevice;
+import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -44,9 +47,15 @@ public final class StallDetector {
         };
     }
 
-    /** Wraps a file so that each read counts as progress of the reading thread. */
-    public DeviceFile reporting(DeviceFile file) {
-        return new ReadCallbackFile(file, this::onProgress);
+    /** Wraps a device so that each read of a read-only file counts as progress of its thread. */
+    public Device reporting(Device device) {
+        return new RedirectedDevice(device, path -> path) {
+            @Override
+            public DeviceFile openForReading(String path) throws IOException {
+                return new ReadCallbackFile(
+                        device.openForReading(path), StallDetector.this::onProgress);
+            }
+        };
     }
 
     /** Returns true if a watched thread has made no progress for {@link #TIMEOUT}. */
