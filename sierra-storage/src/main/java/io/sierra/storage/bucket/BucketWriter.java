@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.SegmentAllocator.Shortage;
 import io.sierra.storage.concurrent.Counter;
@@ -10,6 +11,7 @@ import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.OpenIndex;
 import io.sierra.storage.internal.BackPressureCounts.Cause;
+import io.sierra.storage.io.FileWindow;
 import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.FrameEncoder;
@@ -39,6 +41,16 @@ import org.slf4j.LoggerFactory;
 final class BucketWriter implements AutoCloseable {
     /** Maximum number of sealed indexes that may wait in memory to be written to disk. */
     private static final int MAX_PENDING_SEALS = 4;
+
+    /** Longest frame that recovery can read into a single buffer, in whole blocks. */
+    private static final long MAX_RECOVERABLE_BYTES =
+            Integer.MAX_VALUE - 2L * FileWindow.BLOCK_BYTES;
+
+    /**
+     * A replicated transaction is limited to the maximum frame size divided by this number, because
+     * all uncommitted entries must fit when they are copied to a new segment.
+     */
+    private static final int REPLICATED_DIVISOR = 4;
 
     /**
      * Uncommitted entries are copied to each new segment, so their total size is limited to the
@@ -144,7 +156,21 @@ final class BucketWriter implements AutoCloseable {
             uncommittedBytes += log.uncommittedBytes();
         }
         openSegments.addLast(open);
-        this.maxFrameBytes = BucketStore.maxTransactionBytes(files.segmentSizeBytes(), logs.size());
+        this.maxFrameBytes = maxFrameBytes(files.segmentSizeBytes(), logs.size());
+    }
+
+    /** Returns the size of the largest frame that fits in an empty segment. */
+    private static long maxFrameBytes(long segmentSizeBytes, int partitions) {
+        long overhead =
+                SegmentHeader.LENGTH_BYTES
+                        + FrameEncoder.lengthOfCheckpoint(partitions)
+                        + FrameEncoder.lengthOfEmpty();
+        return Math.min(segmentSizeBytes - overhead, MAX_RECOVERABLE_BYTES);
+    }
+
+    /** Returns the size limit for the frame of a new transaction. */
+    long maxTransactionBytes(Quorum quorum) {
+        return quorum == Quorum.ALONE ? maxFrameBytes : maxFrameBytes / REPLICATED_DIVISOR;
     }
 
     /** Sets the callback that commits entries after the sync that precedes a segment roll. */
@@ -162,8 +188,7 @@ final class BucketWriter implements AutoCloseable {
      * leaders may use more uncommitted bytes, because those leaders are waiting for this node.
      */
     @Nullable Failure ensureSpaceForAppend(PartitionLog log, int lengthBytes) throws IOException {
-        return fitsUncommittedLimit(
-                        log, lengthBytes, 0, maxFrameBytes / BucketStore.REPLICATED_PART)
+        return fitsUncommittedLimit(log, lengthBytes, 0, maxFrameBytes / REPLICATED_DIVISOR)
                 ? ensureSpace(lengthBytes)
                 : backPressure(Cause.UNCOMMITTED);
     }
@@ -701,6 +726,11 @@ final class BucketWriter implements AutoCloseable {
     /** Returns why nothing more is written until the bucket is reopened, or null. Any thread. */
     @Nullable String failure() {
         return failure;
+    }
+
+    /** Returns the result for an append after a {@link #failure}. Any thread. */
+    AppendResult.Refused writeFailed() {
+        return new AppendResult.Refused(new Failure.WriteFailed(bucketId, String.valueOf(failure)));
     }
 
     int segments() {

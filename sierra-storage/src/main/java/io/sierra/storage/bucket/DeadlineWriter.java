@@ -35,9 +35,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,7 +52,7 @@ import org.slf4j.LoggerFactory;
 final class DeadlineWriter {
     private static final Logger LOG = LoggerFactory.getLogger(DeadlineWriter.class);
 
-    /** Makes {@link #log} validate an append without staging it. */
+    /** Makes {@link AppendStager} validate an append without staging it. */
     private static final Failure DRY_RUN = new Failure.InvalidArgument("dry run");
 
     private static final Failure CLOCK_DISPUTED =
@@ -68,8 +66,8 @@ final class DeadlineWriter {
                             + " later");
 
     private final DeadlineScheduler scheduler;
-    private final BiFunction<NewTransaction, Leader, AppendResult> log;
-    private final IntToLongFunction nextSequence;
+    private final AppendStager stager;
+    private final PartitionLogTable logs;
     private final StreamHeadCache heads;
     private final BucketReader reader;
     private final BucketIndex index;
@@ -101,22 +99,21 @@ final class DeadlineWriter {
 
     DeadlineWriter(
             DeadlineScheduler scheduler,
-            BiFunction<NewTransaction, Leader, AppendResult> log,
-            IntToLongFunction nextSequence,
-            StreamHeadCache heads,
+            AppendStager stager,
+            PartitionLogTable logs,
             BucketReader reader,
             BucketIndex index) {
         this.scheduler = scheduler;
-        this.log = log;
-        this.nextSequence = nextSequence;
-        this.heads = heads;
+        this.stager = stager;
+        this.logs = logs;
+        this.heads = stager.heads();
         this.reader = reader;
         this.index = index;
     }
 
     /** Stages an append, after the entries that deadlines require before it. */
     AppendResult stage(NewTransaction append, int partitionId, Leader leader) {
-        long end = nextSequence.applyAsLong(partitionId);
+        long end = logs.get(partitionId).nextSequence();
         AppendResult result = stageOrDeduplicate(append, partitionId, leader);
         if (!(result instanceof Appended first) || first.firstPartitionSequence() >= end) {
             return result;
@@ -161,7 +158,7 @@ final class DeadlineWriter {
                                     .map(NewEvent::streamId)
                                     .anyMatch(Deadline::isRecordStream)
                     ? stageRecords(append, partitionId, leader)
-                    : log.apply(append, leader);
+                    : stager.stage(append, leader);
         } catch (ArchiveFrameFetcher.FetchPendingException _) {
             return BucketStore.WAITS_FOR_ARCHIVE;
         } catch (IOException e) {
@@ -173,7 +170,7 @@ final class DeadlineWriter {
             return failure instanceof Failure.DiskFull
                             && DiskReserve.isForDeletion(append.partitionKey())
                     ? new Refused(failure)
-                    : log.apply(append, new Leader(leader.term(), leader.nowMillis(), failure));
+                    : stager.stage(append, new Leader(leader.term(), leader.nowMillis(), failure));
         }
     }
 
@@ -225,9 +222,9 @@ final class DeadlineWriter {
                 events.set(i, bind(events.get(i), count, key, partitionId, leader));
             }
         }
-        long end = nextSequence.applyAsLong(partitionId);
+        long end = logs.get(partitionId).nextSequence();
         AppendResult result =
-                log.apply(
+                stager.stage(
                         new BucketStore.PlainTransaction(
                                 key, events, append.checks(), append.reportsIdConflictLast()),
                         leader);
@@ -353,14 +350,14 @@ final class DeadlineWriter {
         PartitionKey key = deadline.partitionKey();
         Leader atDueTime = new Leader(leader.term(), now.wallMillis(), leader.refusesNew());
         AppendResult result =
-                log.apply(single(key, deadline.toEvent(deadline.eventId())), atDueTime);
+                stager.stage(single(key, deadline.toEvent(deadline.eventId())), atDueTime);
         if (result instanceof Refused(Failure.EventIdConflict _)) {
             LOG.warn(
                     "the deadline of stream {} fires with a new event id, because another event has"
                             + " the id {}",
                     deadline.streamId(),
                     deadline.eventId());
-            result = log.apply(single(key, deadline.toEvent(/* id= */ null)), atDueTime);
+            result = stager.stage(single(key, deadline.toEvent(/* id= */ null)), atDueTime);
         }
         if (require(result).events().getFirst().streamVersion() > deadline.streamVersion()) {
             scheduler.onFired();
@@ -437,7 +434,7 @@ final class DeadlineWriter {
                         Erasure.STREAM.toString(),
                         removal.eventName(),
                         OrderFields.write(removal, key, /* user= */ null));
-        Appended appended = require(log.apply(single(append.partitionKey(), tombstone), leader));
+        Appended appended = require(stager.stage(single(append.partitionKey(), tombstone), leader));
         if (!keepsLast) {
             long sequence = appended.firstPartitionSequence();
             uncommitted.put(
@@ -449,7 +446,7 @@ final class DeadlineWriter {
     /** Returns true if the append is neither a retry nor in conflict with the log. */
     private boolean isValid(NewTransaction append, Leader leader) throws IOException {
         AppendResult result =
-                log.apply(append, new Leader(leader.term(), leader.nowMillis(), DRY_RUN));
+                stager.stage(append, new Leader(leader.term(), leader.nowMillis(), DRY_RUN));
         if (BucketStore.waitsForArchive(result)) {
             throw new ArchiveFrameFetcher.FetchPendingException();
         }

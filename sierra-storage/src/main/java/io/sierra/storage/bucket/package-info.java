@@ -2,8 +2,10 @@
  * A bucket: the partitions that share segment files and a writer. Read {@link BucketStore} first.
  *
  * <ul>
- *   <li><b>Appends</b>: {@link AppendDeduplicator} detects retries, {@link AppendValidator} checks
- *       versions against {@link StreamHeadCache}, and {@link BucketWriter} writes the frames.
+ *   <li><b>Appends</b>: {@link DeadlineWriter} fires due deadlines first. {@link AppendStager}
+ *       detects retries with {@link AppendDeduplicator}, checks versions with {@link
+ *       AppendValidator} and {@link StreamHeadCache}, and encodes the frames, which {@link
+ *       BucketWriter} writes.
  *   <li><b>Disk space</b>: {@link SegmentAllocator} and {@link SpareSegment} preallocate it.
  *   <li><b>Startup</b>: {@link BucketRecovery} replays the last segment and returns a {@link
  *       Bucket}, which opens once the indexes of the other segments exist.

@@ -1,0 +1,316 @@
+package io.sierra.storage.bucket;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.bucket.BucketStore.Leader;
+import io.sierra.storage.bucket.StreamHeadCache.StreamHead;
+import io.sierra.storage.bucket.internal.EventClock;
+import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.internal.BackPressureCounts;
+import io.sierra.storage.internal.BackPressureCounts.Cause;
+import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.log.UnconfirmedEntry;
+import io.sierra.storage.read.BucketReader;
+import io.sierra.storage.segment.EncodedEntry;
+import io.sierra.storage.segment.FrameEncoder;
+import io.sierra.storage.segment.FrameKind;
+import io.sierra.storage.segment.FrameStamp;
+import io.sierra.storage.segment.LogEntry;
+import io.sierra.storage.segment.Salts;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Turns appends into frames of the current batch: detects retries, checks expected versions,
+ * assigns versions, sequences and times, and encodes the events. Each append is validated against
+ * the whole log, including its uncommitted entries.
+ */
+@OwnedBy(OwnedBy.Role.BUCKET)
+final class AppendStager {
+    /** Logs under the name of the public class, which users may have configured. */
+    private static final Logger LOG = LoggerFactory.getLogger(BucketStore.class);
+
+    private final int bucketId;
+    private final Partitioning partitioning;
+    private final PartitionLogTable logs;
+    private final BucketWriter writer;
+
+    /** Receives each log that grows. */
+    private final Set<PartitionLog> staged;
+
+    private final PendingTombstones pendingTombstones;
+    private final RandomGenerator random;
+    private final Quorum quorum;
+    private final BackPressureCounts backPressure;
+    private final FeatureGate features;
+    private final Salts salts;
+    private final EventClock clock;
+    private final AppendPrefetcher prefetch;
+    private final StreamHeadCache heads;
+    private final AppendDeduplicator deduplicator;
+    private final AppendValidator validator;
+    private final FrameEncoder encoder = new FrameEncoder();
+    private @Nullable Consumer<EncodedEntry> appended;
+
+    AppendStager(
+            int bucketId,
+            Partitioning partitioning,
+            BucketFiles files,
+            PartitionLogTable logs,
+            BucketReader reader,
+            BucketWriter writer,
+            Set<PartitionLog> staged,
+            PendingTombstones pendingTombstones,
+            long cacheBytes,
+            RandomGenerator random,
+            Quorum quorum,
+            BackPressureCounts backPressure) {
+        this.bucketId = bucketId;
+        this.partitioning = partitioning;
+        this.logs = logs;
+        this.writer = writer;
+        this.staged = staged;
+        this.pendingTombstones = pendingTombstones;
+        this.random = random;
+        this.quorum = quorum;
+        this.backPressure = backPressure;
+        this.features = files.features();
+        this.salts = new Salts(files.secrets());
+        this.clock = EventClock.of(files.clock());
+        this.prefetch = new AppendPrefetcher(reader);
+        this.heads = new StreamHeadCache(reader, prefetch, logs::committedEnd, cacheBytes);
+        this.deduplicator = new AppendDeduplicator(reader, prefetch);
+        this.validator =
+                new AppendValidator(
+                        bucketId, heads, features, random, writer.maxTransactionBytes(quorum));
+    }
+
+    StreamHeadCache heads() {
+        return heads;
+    }
+
+    /** Sets the listener that receives each staged entry. */
+    void onAppended(Consumer<EncodedEntry> listener) {
+        appended = listener;
+    }
+
+    /** Adds an append to the next {@link #prefetch}. */
+    void hint(PartitionKey partitionKey, List<NewEvent> events) {
+        int partitionId = partitioning.partitionOf(partitionKey);
+        if (writer.failure() == null && logs.get(partitionId).damage() == null) {
+            prefetch.add(partitionId, events);
+        }
+    }
+
+    void prefetch() {
+        prefetch.fetch(heads);
+    }
+
+    /** Validates an append and, if it is valid, adds its frame to the batch. */
+    AppendResult stage(NewTransaction append, Leader leader) {
+        List<NewEvent> events = append.events();
+        int partitionId = partitioning.partitionOf(append.partitionKey());
+        PartitionLog log = logs.get(partitionId);
+        String damage = log.damage();
+        if (damage != null) {
+            return new AppendResult.Refused(new Failure.PartitionFailed(partitionId, damage));
+        }
+        if (writer.failure() != null) {
+            return writer.writeFailed();
+        }
+        if (events.isEmpty()) {
+            return new AppendResult.Refused(
+                    new Failure.InvalidArgument("a transaction must have at least one event"));
+        }
+        StagedTransaction transaction =
+                new StagedTransaction(append.partitionKey(), partitionId, events, append.checks());
+        try {
+            AppendResult answer = deduplicator.findDuplicate(transaction);
+            boolean isAnswered =
+                    answer != null
+                            && !(append.reportsIdConflictLast()
+                                    && isAboutAnotherStream(answer, events));
+            Failure rejection =
+                    isAnswered
+                            ? null
+                            : validator.validateAndAssign(
+                                    transaction,
+                                    clock.assign(leader.nowMillis(), log.replicatedNanos()));
+            String found = log.damage();
+            if (found != null) {
+                // An index rebuild has found lost events, so the validation is unreliable.
+                return new AppendResult.Refused(new Failure.PartitionFailed(partitionId, found));
+            }
+            if (answer != null && rejection == null) {
+                return answer;
+            }
+            if (rejection == null
+                    && !(leader.refusesNew() instanceof Failure.DiskFull
+                            && DiskReserve.isForDeletion(append.partitionKey()))) {
+                rejection = leader.refusesNew();
+            }
+            return rejection == null
+                    ? append(transaction, log, Math.max(leader.term(), log.lastTerm()))
+                    : new AppendResult.Refused(rejection);
+        } catch (
+                UnreachableException e) { // not logged, as the message would repeat for each append
+            return new AppendResult.Refused(new Failure.ReadFailed(String.valueOf(e.getMessage())));
+        } catch (ArchiveFrameFetcher.FetchPendingException _) {
+            return BucketStore.WAITS_FOR_ARCHIVE;
+        } catch (IOException e) {
+            LOG.error("bucket {}: failed to validate an append", bucketId, e);
+            return new AppendResult.Refused(new Failure.ReadFailed(String.valueOf(e.getMessage())));
+        }
+    }
+
+    private static boolean isAboutAnotherStream(AppendResult answer, List<NewEvent> events) {
+        return answer instanceof AppendResult.Refused(Failure.EventIdConflict conflict)
+                && events.stream().noneMatch(e -> e.streamId().equals(conflict.streamId()));
+    }
+
+    /** Adds the transaction's frame to the batch, rolling the segment if it is full. */
+    private AppendResult append(StagedTransaction transaction, PartitionLog log, long term) {
+        Failure rejection = enableRequiredFeature(transaction);
+        if (rejection != null) {
+            return new AppendResult.Refused(rejection);
+        }
+        int length = (int) transaction.frameLengthBytes();
+        try {
+            Failure noSpace =
+                    quorum == Quorum.ALONE
+                            ? writer.ensureSpace(length)
+                            : writer.ensureSpaceForAppend(log, length);
+            if (noSpace instanceof Failure.DiskFull
+                    && DiskReserve.isForDeletion(transaction.partitionKey())) {
+                noSpace = writer.ensureSpaceInReserve(length, DiskReserve.DELETION);
+            }
+            if (noSpace != null) {
+                if (noSpace instanceof Failure.MailboxFull) {
+                    backPressure.increment(writer.lastBackPressureCause());
+                }
+                return new AppendResult.Refused(noSpace);
+            }
+            ByteBuffer buffer = writer.reserve(length);
+            int start = buffer.position();
+            FrameStamp stamp = writer.stamp(log.watermark().end());
+            long firstSequence = log.nextSequence();
+            LogEntry entry = entryOf(transaction, log, term);
+            int digest =
+                    encoder.encodeEvents(
+                            buffer,
+                            stamp,
+                            entry,
+                            transaction.events(),
+                            transaction.ids,
+                            transaction.streamVersions,
+                            transaction.timestampsNanos);
+            Erasure tombstone = transaction.erasure(stamp.segment().segmentNumber());
+            log.append(
+                    UnconfirmedEntry.of(
+                            entry.logIndex(),
+                            term,
+                            firstSequence,
+                            entry.chain(),
+                            stamp.segment().segmentNumber(),
+                            stamp.fileOffset(),
+                            length,
+                            transaction.unconfirmedEvents(),
+                            tombstone),
+                    digest);
+            writer.addUncommitted(length);
+            staged.add(log);
+            updateHeads(transaction, firstSequence);
+            if (tombstone != null && tombstone.endsLife()) {
+                heads.putPendingDeletion(
+                        log.partitionId(),
+                        tombstone.streamId(),
+                        tombstone.lastVersion(),
+                        firstSequence);
+            }
+            deduplicator.staged(transaction, firstSequence);
+            if (appended != null) {
+                appended.accept(EncodedEntry.copyOf(buffer, start));
+            }
+            return transaction.appendedAt(firstSequence);
+        } catch (IOException e) {
+            writer.fail(e);
+            return writer.writeFailed();
+        }
+    }
+
+    /** Enables the format feature that the transaction needs, or returns why that is impossible. */
+    private @Nullable Failure enableRequiredFeature(StagedTransaction transaction) {
+        String feature = transaction.neededFeature();
+        if (feature == null) {
+            return null;
+        }
+        if (transaction.isTombstone() && !pendingTombstones.hasSpace(feature)) {
+            backPressure.increment(Cause.TOMBSTONES);
+            return new Failure.MailboxFull(bucketId);
+        }
+        try {
+            return features.allow(feature, /* isNew= */ true);
+        } catch (IOException e) {
+            return new Failure.AllocationFailed(bucketId, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private LogEntry entryOf(StagedTransaction transaction, PartitionLog log, long term) {
+        long uuidHigh = (random.nextLong() & ~0xF000L) | 0x4000L;
+        long uuidLow = (random.nextLong() >>> 2) | Long.MIN_VALUE;
+        return new LogEntry(
+                FrameKind.EVENTS,
+                log.partitionId(),
+                transaction.size(),
+                log.lastLogIndex() + 1,
+                term,
+                log.nextSequence(),
+                log.digest(),
+                uuidHigh,
+                uuidLow,
+                transaction.partitionKey(),
+                salts.next());
+    }
+
+    private void updateHeads(StagedTransaction transaction, long firstSequence) {
+        for (int i = 0; i < transaction.size(); i++) {
+            heads.put(
+                    transaction.partitionId(),
+                    transaction.streams[i],
+                    new StreamHead(
+                            transaction.streamVersions[i],
+                            transaction.partitionKey(),
+                            firstSequence + i,
+                            transaction.timestampsNanos[i] / BucketStore.NANOS_PER_MILLI));
+        }
+    }
+
+    /** Drops the prefetched data, because a commit may outdate a prefetched miss. */
+    void beforeCommit() {
+        prefetch.clear();
+    }
+
+    /** Frees the memory that tracked the entries that are now committed. */
+    void dropCommitted() {
+        deduplicator.forgetCommitted(logs::committedEnd);
+        heads.dropCommittedOverflow();
+        heads.dropCommittedDeletions();
+    }
+
+    /** Clears a partition's cached stream heads and pending event ids. */
+    void forget(int partitionId) {
+        heads.forget(partitionId);
+        deduplicator.forget(partitionId);
+    }
+}
