@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the segments of all buckets of a network backup. */
-final class BackupWriter implements EventSink.Appender, Closeable {
+final class BackupWriter implements BackupSink.Appender, Closeable {
     private final BackupTarget target;
     private final MetaFile store;
     private final long nowMillis;
@@ -77,7 +77,7 @@ final class BackupWriter implements EventSink.Appender, Closeable {
     }
 
     /** Completes a base that ends with a delta. */
-    Backup.Result finish(Delta last) throws IOException {
+    Backup.Result finish(DeltaHeader last) throws IOException {
         return finish(
                 last.baseId(),
                 last.extend(store),

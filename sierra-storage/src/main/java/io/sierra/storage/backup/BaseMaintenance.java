@@ -51,7 +51,7 @@ final class BaseMaintenance {
      *
      * @throws DamagedTargetException if a restore up to {@code last} would fail
      */
-    void run(Delta checkpoint, Delta last) throws IOException {
+    void run(DeltaHeader checkpoint, DeltaHeader last) throws IOException {
         try (BackupTarget target = location.view()) {
             BackupManifest base = target.newestBase();
             checkSegments(target, base);
@@ -101,7 +101,7 @@ final class BaseMaintenance {
             try (DeltaCursor cursor =
                     new DeltaCursor(
                             log, isUnchanged ? Math.max(first + 1, checked.end) : first + 1)) {
-                cursor.salvageChain(end, EventSink.DISCARD, problems::add);
+                cursor.salvageChain(end, BackupSink.DISCARD, problems::add);
             }
             if (!problems.isEmpty()) {
                 throw new DamagedTargetException(problems.getFirst());
@@ -110,7 +110,7 @@ final class BaseMaintenance {
         checked = new CheckedDeltas(first, end, objects);
     }
 
-    private void fold(BackupTarget target, Delta checkpoint) throws IOException {
+    private void fold(BackupTarget target, DeltaHeader checkpoint) throws IOException {
         BackupManifest base =
                 target.newestBase(); // another process may have folded before the lock
         if (BackupId.deltaOf(base.id()) >= checkpoint.number()) {

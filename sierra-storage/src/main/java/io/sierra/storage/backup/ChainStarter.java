@@ -28,7 +28,7 @@ final class ChainStarter {
 
     /** Throws unless the log, or without a log the store id, assigns the target to this store. */
     void requireOwnership(UUID storeId) throws IOException {
-        Optional<Delta> newest =
+        Optional<DeltaHeader> newest =
                 target.baseIds().isEmpty()
                         ? Optional.empty()
                         : log.newestOf(log.numbersAfter(baseNumber() - 1), _ -> true);
@@ -56,7 +56,7 @@ final class ChainStarter {
         }
         MetaFile layout = EventBackup.inLayoutOf(previous, store, target.storeId().orElseThrow());
         boolean reusesFiles = !takesOver && previous != null && isOfThisHistory(previous.id());
-        Delta fence = fence();
+        DeltaHeader fence = fence();
         EventBackup copier = new EventBackup(layout, source, target, listener, clock);
         try (BackupWriter writer = new BackupWriter(target, layout, clock.millis(), listener);
                 DeltaWriter checkpoint = new DeltaWriter(log, fence, writer, listener)) {
@@ -66,9 +66,9 @@ final class ChainStarter {
                             Objects.requireNonNull(copier.cutAgain()),
                             writer);
             checkpoint.addCheckpoint(store.partitionCount());
-            Delta start =
+            DeltaHeader start =
                     checkpoint.commit(
-                            Delta.Kind.START,
+                            DeltaHeader.Kind.START,
                             Math.max(fence.millis(), copier.cutMillis()),
                             copier.requiredSettings(),
                             cut.isOfOneInstant());
@@ -86,12 +86,12 @@ final class ChainStarter {
     private boolean isOfThisHistory(String backupId) throws IOException {
         return !BackupId.isBase(backupId)
                 || log.headerIfIntact(BackupId.deltaOf(backupId))
-                        .map(Delta::history)
+                        .map(DeltaHeader::history)
                         .orElse(history)
                         .equals(history);
     }
 
-    private Delta fence() throws IOException {
+    private DeltaHeader fence() throws IOException {
         long last = baseNumber();
         long millis = BackupId.millisOf(target.nextId(clock.instant()));
         while (true) {
@@ -100,8 +100,9 @@ final class ChainStarter {
             millis =
                     Math.max(
                             millis,
-                            log.newestOf(numbers, _ -> true).map(Delta::millis).orElse(0L) + 1);
-            Delta fence = Delta.fence(last + 1, millis, history);
+                            log.newestOf(numbers, _ -> true).map(DeltaHeader::millis).orElse(0L)
+                                    + 1);
+            DeltaHeader fence = DeltaHeader.fence(last + 1, millis, history);
             if (log.create(fence, ByteBuffer.allocate(0))) {
                 return fence;
             }

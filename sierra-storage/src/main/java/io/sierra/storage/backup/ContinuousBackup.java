@@ -120,7 +120,7 @@ public final class ContinuousBackup {
     private @Nullable Tail refresh(List<String> bases, BackupListener listener) throws IOException {
         Tail current = tail;
         if (current != null) {
-            Delta last = current.chain.last();
+            DeltaHeader last = current.chain.last();
             boolean hasNext = log.exists(last.number() + 1);
             if (!log.contains(last)) {
                 tail = null;
@@ -184,9 +184,9 @@ public final class ContinuousBackup {
                             writer,
                             /* skipsUnchanged= */ current.isCompared);
             if (writer.bytes() > 0) {
-                Delta delta =
+                DeltaHeader delta =
                         writer.commit(
-                                Delta.Kind.EVENTS,
+                                DeltaHeader.Kind.EVENTS,
                                 Math.max(chain.last().millis() + 1, copier.cutMillis()),
                                 copier.requiredSettings(),
                                 cut.isOfOneInstant());
@@ -204,13 +204,13 @@ public final class ContinuousBackup {
     }
 
     private void writeCheckpoint(Tail current) throws IOException {
-        Delta last = current.chain.last();
+        DeltaHeader last = current.chain.last();
         try (DeltaWriter writer = new DeltaWriter(log, last, current.heads, BackupListener.NONE)) {
             writer.addCheckpoint(current.store.partitionCount());
             nextMaintenanceMillis = 0;
-            Delta checkpoint =
+            DeltaHeader checkpoint =
                     writer.commit(
-                            Delta.Kind.CHECKPOINT,
+                            DeltaHeader.Kind.CHECKPOINT,
                             last.millis(),
                             current.store,
                             last.isOfOneInstant());
@@ -265,8 +265,8 @@ public final class ContinuousBackup {
      */
     public boolean maintain(Executor executor, BackupListener listener) throws IOException {
         if (running == null && tail != null && clock.millis() >= nextMaintenanceMillis) {
-            Delta checkpoint = tail.chain.checkpoint();
-            Delta last = tail.chain.last();
+            DeltaHeader checkpoint = tail.chain.checkpoint();
+            DeltaHeader last = tail.chain.last();
             nextMaintenanceMillis = clock.millis() + CHECK_INTERVAL_MILLIS;
             runningSinceMillis = clock.millis();
             running =

@@ -7,15 +7,15 @@ import java.util.function.LongConsumer;
 /** A position in the deltas that continue a base. */
 final class DeltaChain {
     private final DeltaLog log;
-    private Delta last;
-    private Delta checkpoint;
+    private DeltaHeader last;
+    private DeltaHeader checkpoint;
     private long unfoldedBytes;
     private long firstUnfoldedMillis;
     private long firstCheckpointMillis = Long.MAX_VALUE;
     private boolean isFenced;
 
     /** Starts at a base, and passes the base's checkpoint to the sink. */
-    DeltaChain(DeltaLog log, String baseId, EventSink sink) throws IOException {
+    DeltaChain(DeltaLog log, String baseId, BackupSink sink) throws IOException {
         DeltaLog.Stored entry = log.read(BackupId.deltaOf(baseId));
         if (!entry.delta().baseId().equals(baseId)) {
             throw new DamagedTargetException("the log does not belong to base " + baseId);
@@ -27,7 +27,7 @@ final class DeltaChain {
     }
 
     /** Replays the deltas up to a time, inclusive. */
-    void replay(long untilMillis, EventSink sink, LongConsumer bytesRead) throws IOException {
+    void replay(long untilMillis, BackupSink sink, LongConsumer bytesRead) throws IOException {
         try (DeltaCursor cursor = new DeltaCursor(log, last.number() + 1)) {
             while (last.millis() < untilMillis) {
                 DeltaLog.Stored entry = cursor.next();
@@ -46,9 +46,9 @@ final class DeltaChain {
         }
     }
 
-    void advance(Delta next, long bytes) {
+    void advance(DeltaHeader next, long bytes) {
         last = next;
-        if (next.kind() == Delta.Kind.CHECKPOINT) {
+        if (next.kind() == DeltaHeader.Kind.CHECKPOINT) {
             checkpoint = next;
             firstCheckpointMillis = Math.min(firstCheckpointMillis, next.millis());
             unfoldedBytes = 0;
@@ -65,11 +65,11 @@ final class DeltaChain {
                         && nowMillis - firstUnfoldedMillis >= TimeUnit.DAYS.toMillis(1));
     }
 
-    Delta last() {
+    DeltaHeader last() {
         return last;
     }
 
-    Delta checkpoint() {
+    DeltaHeader checkpoint() {
         return checkpoint;
     }
 

@@ -54,7 +54,7 @@ final class DeltaCursor implements AutoCloseable {
     }
 
     /** Replays the chain's intact entries before a number, and reports the other entries. */
-    void salvageChain(long end, EventSink sink, Consumer<String> problems) throws IOException {
+    void salvageChain(long end, BackupSink sink, Consumer<String> problems) throws IOException {
         while (next < end) {
             try {
                 DeltaLog.Stored entry = next();

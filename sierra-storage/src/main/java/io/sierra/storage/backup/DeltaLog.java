@@ -25,7 +25,7 @@ final class DeltaLog {
     private static final int PAGE_OBJECTS = 50_000;
 
     /** An entry with the records that follow its parts. */
-    record Stored(Delta delta, ByteBuffer records) {}
+    record Stored(DeltaHeader delta, ByteBuffer records) {}
 
     private final ObjectStore objects;
     private boolean isExclusionTested;
@@ -43,7 +43,7 @@ final class DeltaLog {
     }
 
     /** Returns false if another attempt has taken the entry's number. */
-    boolean create(Delta delta, ByteBuffer records) throws IOException {
+    boolean create(DeltaHeader delta, ByteBuffer records) throws IOException {
         String key = key(delta.number());
         byte[] contents = withChecksum(key, delta.encode(), records);
         if (!objects.create(key, contents)) {
@@ -88,7 +88,7 @@ final class DeltaLog {
     }
 
     /** Returns true if the entry's number belongs to this attempt. */
-    boolean contains(Delta delta) throws IOException {
+    boolean contains(DeltaHeader delta) throws IOException {
         try {
             byte[] id = objects.read(key(delta.number()), 0, Long.BYTES);
             return id.length == Long.BYTES && ByteBuffer.wrap(id).getLong() == delta.id();
@@ -99,10 +99,10 @@ final class DeltaLog {
 
     Stored read(long number) throws IOException {
         ByteBuffer contents = readObject(key(number));
-        return new Stored(Delta.decode(contents), contents.slice());
+        return new Stored(DeltaHeader.decode(contents), contents.slice());
     }
 
-    Optional<Delta> headerIfIntact(long number) throws IOException {
+    Optional<DeltaHeader> headerIfIntact(long number) throws IOException {
         try {
             return Optional.of(read(number).delta);
         } catch (DamagedTargetException _) {
@@ -111,9 +111,10 @@ final class DeltaLog {
     }
 
     /** Returns the last intact entry among the numbers that matches a filter. */
-    Optional<Delta> newestOf(List<Long> numbers, Predicate<Delta> filter) throws IOException {
+    Optional<DeltaHeader> newestOf(List<Long> numbers, Predicate<DeltaHeader> filter)
+            throws IOException {
         for (long number : numbers.reversed()) {
-            Optional<Delta> delta = headerIfIntact(number).filter(filter);
+            Optional<DeltaHeader> delta = headerIfIntact(number).filter(filter);
             if (delta.isPresent()) {
                 return delta;
             }
@@ -137,8 +138,8 @@ final class DeltaLog {
     }
 
     /** Passes all records of an entry to a sink, and returns their size in bytes. */
-    long replay(Stored entry, EventSink sink) throws IOException {
-        Delta delta = entry.delta;
+    long replay(Stored entry, BackupSink sink) throws IOException {
+        DeltaHeader delta = entry.delta;
         long bytes = 0;
         for (int part = 0; part <= delta.parts(); part++) {
             ByteBuffer records =
@@ -151,7 +152,7 @@ final class DeltaLog {
         return bytes;
     }
 
-    void requireLink(Delta previous, Delta next) throws DamagedTargetException {
+    void requireLink(DeltaHeader previous, DeltaHeader next) throws DamagedTargetException {
         if (next.previousId() != previous.id()) {
             throw new DamagedTargetException(
                     objects.describe(key(next.number()))

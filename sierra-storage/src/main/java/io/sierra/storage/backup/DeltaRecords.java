@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/** Encodes the calls to an {@link EventSink} as the records of a delta, and replays the calls. */
-final class DeltaRecords implements EventSink {
+/** Encodes the calls to an {@link BackupSink} as the records of a delta, and replays the calls. */
+final class DeltaRecords implements BackupSink {
     private static final byte TRANSACTION = 1;
     private static final byte GONE = 2;
     private static final byte LATER_TOMBSTONE = 3;
@@ -101,7 +101,7 @@ final class DeltaRecords implements EventSink {
     }
 
     /** Passes records, whose checksum the caller has verified, to a sink. */
-    static void replay(ByteBuffer in, EventSink sink) throws IOException {
+    static void replay(ByteBuffer in, BackupSink sink) throws IOException {
         while (in.hasRemaining()) {
             byte type = in.get();
             int partitionId = in.getChar();
@@ -123,7 +123,7 @@ final class DeltaRecords implements EventSink {
     }
 
     private static void replayEvents(
-            ByteBuffer in, byte type, int partitionId, long sequence, EventSink sink)
+            ByteBuffer in, byte type, int partitionId, long sequence, BackupSink sink)
             throws IOException {
         PartitionKey key = new PartitionKey(in.getLong(), in.getLong());
         UUID transactionId = new UUID(in.getLong(), in.getLong());

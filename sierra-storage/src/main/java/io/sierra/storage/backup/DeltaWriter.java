@@ -10,25 +10,25 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** One attempt to create the next entry of a log. Holds at most one part in memory. */
-final class DeltaWriter implements EventSink.Appender, Closeable {
+final class DeltaWriter implements BackupSink.Appender, Closeable {
     private static final int PART_BYTES = 8 << 20;
 
     /** Limits the records in the entry's own object, and so the memory for prefetching. */
     private static final int INLINE_BYTES = 1 << 20;
 
     private final DeltaLog log;
-    private final Delta previous;
+    private final DeltaHeader previous;
     private final Appender heads;
     private final BackupListener listener;
     private final DeltaRecords records = new DeltaRecords();
-    private final long id = Delta.newId();
+    private final long id = DeltaHeader.newId();
     private int parts;
     private long partBytes;
     private long bytes;
     private boolean mayBeCommitted;
 
     /** Creates a writer that advances {@code heads}, even if the attempt fails. */
-    DeltaWriter(DeltaLog log, Delta previous, Appender heads, BackupListener listener) {
+    DeltaWriter(DeltaLog log, DeltaHeader previous, Appender heads, BackupListener listener) {
         this.log = log;
         this.previous = previous;
         this.heads = heads;
@@ -89,13 +89,14 @@ final class DeltaWriter implements EventSink.Appender, Closeable {
     }
 
     /** Returns the new entry, or null if another writer was first. */
-    @Nullable Delta commit(Delta.Kind kind, long millis, MetaFile store, boolean isOfOneInstant)
+    @Nullable DeltaHeader commit(
+            DeltaHeader.Kind kind, long millis, MetaFile store, boolean isOfOneInstant)
             throws IOException {
         flushAbove(INLINE_BYTES);
         Set<String> features = new TreeSet<>(previous.features());
         features.addAll(store.features());
-        Delta delta =
-                new Delta(
+        DeltaHeader delta =
+                new DeltaHeader(
                         id,
                         previous.id(),
                         previous.number() + 1,

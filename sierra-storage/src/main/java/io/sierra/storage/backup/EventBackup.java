@@ -237,7 +237,7 @@ public final class EventBackup {
     }
 
     /** Throws if the source has diverged from a backup. Copies nothing. */
-    void requireContinuation(EventSink.Appender backup) throws IOException {
+    void requireContinuation(BackupSink.Appender backup) throws IOException {
         List<Long> ends = Objects.requireNonNull(cutAgain()).ends();
         for (int id = 0; id < ends.size(); id++) {
             requireNotShorter(id, ends.get(id), backup.endOf(id));
@@ -273,7 +273,7 @@ public final class EventBackup {
      *
      * @param skipsUnchanged true to compare last events only in partitions that have new events
      */
-    Cut copyAll(Cut first, EventSink.Appender sink, boolean skipsUnchanged) throws IOException {
+    Cut copyAll(Cut first, BackupSink.Appender sink, boolean skipsUnchanged) throws IOException {
         Cut cut = first;
         for (int cuts = 1; ; cuts++) {
             List<OvertakenPartition> overtaken = new ArrayList<>();
@@ -293,7 +293,7 @@ public final class EventBackup {
     }
 
     /** Extends each incomplete partition past the snapshot, until no tombstone affects it. */
-    private Cut catchUp(Cut cut, List<OvertakenPartition> overtaken, EventSink.Appender sink)
+    private Cut catchUp(Cut cut, List<OvertakenPartition> overtaken, BackupSink.Appender sink)
             throws IOException {
         List<Long> ends = new ArrayList<>(cut.ends());
         for (OvertakenPartition partition : overtaken) {
@@ -342,7 +342,10 @@ public final class EventBackup {
 
     /** Copies a partition up to {@code end}, checking that the source matches {@code last}. */
     private Optional<OvertakenPartition> copy(
-            int partitionId, long end, EventSink.Appender sink, EventSink.@Nullable LastEvent last)
+            int partitionId,
+            long end,
+            BackupSink.Appender sink,
+            BackupSink.@Nullable LastEvent last)
             throws IOException {
         long previousEnd = sink.endOf(partitionId);
         requireNotShorter(partitionId, end, previousEnd);
@@ -424,7 +427,7 @@ public final class EventBackup {
     private final class TransactionAssembler implements ExpiredRangeFiller.Listener {
         private final int partitionId;
 
-        private final EventSink.Appender sink;
+        private final BackupSink.Appender sink;
         private final List<Event> currentTransaction = new ArrayList<>();
         private final Set<StreamId> strayStreams = new HashSet<>();
         private final SequenceGapSet gaps = new SequenceGapSet();
@@ -435,7 +438,7 @@ public final class EventBackup {
         /** True if no expiry tombstone has followed the last gap yet. */
         private boolean awaitsTombstone;
 
-        TransactionAssembler(int partitionId, EventSink.Appender sink) {
+        TransactionAssembler(int partitionId, BackupSink.Appender sink) {
             this.partitionId = partitionId;
 
             this.sink = sink;

@@ -137,8 +137,8 @@ final class LaterTombstoneScanner {
 
     /** Scans the deltas that no later base includes. */
     private void scanDeltasAfter(BackupManifest base, ScanResult scanned) throws IOException {
-        EventSink sink =
-                new EventSink() {
+        BackupSink sink =
+                new BackupSink() {
                     @Override
                     public void add(
                             int partitionId, List<EventBackup.Event> transaction, long[] nanos)

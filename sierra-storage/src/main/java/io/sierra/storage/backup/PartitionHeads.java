@@ -7,7 +7,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The end and the last event of each partition in a continuous backup. */
-final class PartitionHeads implements EventSink.Appender {
+final class PartitionHeads implements BackupSink.Appender {
     private final Map<Integer, Long> ends = new HashMap<>();
     private final Map<Integer, LastEvent> lastEvents = new HashMap<>();
 

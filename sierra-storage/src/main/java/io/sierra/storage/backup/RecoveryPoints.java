@@ -56,8 +56,8 @@ public final class RecoveryPoints {
         long newest =
                 log.newestOf(
                                 log.numbersAfter(BackupId.deltaOf(bases.getLast())),
-                                Delta::continuesChain)
-                        .map(Delta::millis)
+                                DeltaHeader::continuesChain)
+                        .map(DeltaHeader::millis)
                         .orElse(BackupId.millisOf(bases.getLast()));
         return Optional.of(
                 "recovery points from %s to %s"
@@ -74,8 +74,8 @@ public final class RecoveryPoints {
             long until =
                     i + 1 < bases.size() ? BackupId.millisOf(bases.get(i + 1)) : Long.MAX_VALUE;
             try {
-                new DeltaChain(log, bases.get(i), EventSink.DISCARD)
-                        .replay(until, EventSink.DISCARD, _ -> {});
+                new DeltaChain(log, bases.get(i), BackupSink.DISCARD)
+                        .replay(until, BackupSink.DISCARD, _ -> {});
             } catch (DamagedTargetException e) {
                 if (target.baseIds().contains(bases.get(i))) { // not pruned in the meantime
                     problems.add(String.valueOf(e.getMessage()));
@@ -120,14 +120,14 @@ public final class RecoveryPoints {
     }
 
     /** Replays the deltas after a backup, unless the next of the given backups includes them. */
-    void scanUnfolded(String id, List<String> ids, EventSink sink, Consumer<String> problems)
+    void scanUnfolded(String id, List<String> ids, BackupSink sink, Consumer<String> problems)
             throws IOException {
         if (!BackupId.isBase(id)) {
             return;
         }
         Optional<Long> next = nextBase(id, ids);
         if (next.isEmpty()
-                || log.headerIfIntact(next.get()).filter(Delta::continuesChain).isEmpty()) {
+                || log.headerIfIntact(next.get()).filter(DeltaHeader::continuesChain).isEmpty()) {
             try (DeltaCursor cursor = new DeltaCursor(log, BackupId.deltaOf(id) + 1)) {
                 cursor.salvageChain(next.orElse(Long.MAX_VALUE), sink, problems);
             }

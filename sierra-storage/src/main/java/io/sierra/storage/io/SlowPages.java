@@ -56,7 +56,7 @@ public final class SlowPages {
 
     /**
      * Returns a loader for a scan of the same file. The loader reads ahead, within the {@link
-     * ScanWindow}.
+     * ScannedPageEvictor}.
      */
     @Internal
     public SlowPages sequential(boolean isBackwards) {
@@ -193,7 +193,7 @@ public final class SlowPages {
             return;
         }
         PageCache.request(chunk, missing);
-        ScanWindow.add(chunk, missing);
+        ScannedPageEvictor.add(chunk, missing);
     }
 
     private void await(long start, long end) {

@@ -17,7 +17,7 @@ abstract class EventScanner {
 
     final FrameCursor cursor;
     private final SegmentTimes times;
-    private final EventMatcher selector;
+    private final SelectionMatcher selector;
     private final ScanRange range;
     private final int step;
     private final boolean looksAhead;
@@ -54,7 +54,7 @@ abstract class EventScanner {
             boolean endsEarly) {
         this.cursor = cursor;
         this.times = times;
-        this.selector = EventMatcher.of(range.selection());
+        this.selector = SelectionMatcher.of(range.selection());
         this.range = range;
         this.step = range.isBackwards() ? -1 : 1;
         this.number = range.isBackwards() ? range.last() : range.first();
@@ -85,7 +85,7 @@ abstract class EventScanner {
         return wanted;
     }
 
-    final EventMatcher selector() {
+    final SelectionMatcher selector() {
         return selector;
     }
 
@@ -159,7 +159,9 @@ abstract class EventScanner {
         return selector.matches(cursor);
     }
 
-    /** Returns the scan budget that the current event consumes; see {@link EventMatcher#costOf}. */
+    /**
+     * Returns the scan budget that the current event consumes; see {@link SelectionMatcher#costOf}.
+     */
     final int cost() {
         return selector.costOf(cursor);
     }

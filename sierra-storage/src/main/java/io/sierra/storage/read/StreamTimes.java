@@ -27,7 +27,7 @@ final class StreamTimes {
     /** Consults and fills the cache during one scan of a stream. Not thread-safe. */
     final class Search {
         private final StreamKey stream;
-        private final EventMatcher selector;
+        private final SelectionMatcher selector;
         private final boolean isBackwards;
 
         /** The block that the scan is in, and the number and time range of its events so far. */
@@ -37,7 +37,7 @@ final class StreamTimes {
         private long firstNanos;
         private long lastNanos;
 
-        Search(StreamKey stream, EventMatcher selector, boolean isBackwards) {
+        Search(StreamKey stream, SelectionMatcher selector, boolean isBackwards) {
             this.stream = stream;
             this.selector = selector;
             this.isBackwards = isBackwards;

@@ -116,7 +116,7 @@ public final class OfflineLogReader {
                 hide(examine(segment, log), _ -> 0);
             }
         }
-        SegmentEntries own = examine(file, logs.stream().flatMap(List::stream).toList());
+        ReplacedEntryFinder own = examine(file, logs.stream().flatMap(List::stream).toList());
         hide(own, _ -> 0);
         replaced.put(file.id(), own.replacedOffsets());
     }
@@ -133,33 +133,33 @@ public final class OfflineLogReader {
         return !hidden.isEmpty();
     }
 
-    private SegmentEntries examine(StandaloneSegmentFile segment, List<StandaloneSegmentFile> log)
-            throws IOException {
+    private ReplacedEntryFinder examine(
+            StandaloneSegmentFile segment, List<StandaloneSegmentFile> log) throws IOException {
         Optional<List<Position>> nextCheckpoint = Optional.empty();
         for (StandaloneSegmentFile other : log) {
             if (nextCheckpoint.isEmpty() && other.id().equals(segment.id().next())) {
                 nextCheckpoint = other.checkpoint();
             }
         }
-        return new SegmentEntries(
+        return new ReplacedEntryFinder(
                 segment.scan(segment.path().toString(), progress), nextCheckpoint);
     }
 
-    private SegmentEntries examine(StoreFiles store, SegmentFile segment) throws IOException {
+    private ReplacedEntryFinder examine(StoreFiles store, SegmentFile segment) throws IOException {
         SegmentId next = segment.id().next();
         Optional<List<Position>> nextCheckpoint =
                 segment.kind() == SegmentFile.Kind.SEALED && store.device().exists(next.dataFile())
                         ? store.checkpoint(next)
                         : Optional.empty();
         progress.plan(segment.lengthBytes());
-        SegmentEntries entries =
-                new SegmentEntries(
+        ReplacedEntryFinder entries =
+                new ReplacedEntryFinder(
                         store.scan(segment, /* uncached= */ false, progress), nextCheckpoint);
         replaced.put(segment.id(), entries.replacedOffsets());
         return entries;
     }
 
-    private void hide(SegmentEntries entries, IntToLongFunction firstNumber) {
+    private void hide(ReplacedEntryFinder entries, IntToLongFunction firstNumber) {
         for (Erasure tombstone : entries.tombstones()) {
             // Backups of diverged stores have different tombstones with the same number.
             if (tombstone.number() >= firstNumber.applyAsLong(tombstone.partitionId())

@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Receives the contents of a network backup, each partition in sequence order. */
-interface EventSink {
-    EventSink DISCARD = new EventSink() {};
+interface BackupSink {
+    BackupSink DISCARD = new BackupSink() {};
 
     /** A partition's last event in a backup. A store that has another event there has diverged. */
     record LastEvent(long sequence, EventId id) {
@@ -19,7 +19,7 @@ interface EventSink {
     }
 
     /** A sink that continues an earlier backup. */
-    interface Appender extends EventSink {
+    interface Appender extends BackupSink {
         /** Returns the next sequence of a partition. */
         long endOf(int partitionId);
 

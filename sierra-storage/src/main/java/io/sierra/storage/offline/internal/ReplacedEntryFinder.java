@@ -19,10 +19,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines which log entries of a segment count: all entries except those that a later leader
- * replaced, or that were carried over to the next segment. A log's uncommitted tail counts.
+ * Finds the entries of a segment that are no longer part of their log, because a later leader
+ * replaced them or they were carried over to the next segment. A log's uncommitted tail is kept.
+ * Also collects the tombstones among the remaining entries.
  */
-final class SegmentEntries implements LogWalk.Listener {
+final class ReplacedEntryFinder implements LogWalk.Listener {
     /** File offsets of the entries that the walk has not confirmed. */
     private final Set<Long> replaced = new HashSet<>();
 
@@ -35,7 +36,8 @@ final class SegmentEntries implements LogWalk.Listener {
      *
      * @param nextCheckpoint committed positions at the start of the next segment; empty if unknown
      */
-    SegmentEntries(FrameScan scan, Optional<List<Position>> nextCheckpoint) throws IOException {
+    ReplacedEntryFinder(FrameScan scan, Optional<List<Position>> nextCheckpoint)
+            throws IOException {
         ends =
                 nextCheckpoint
                         .map(all ->

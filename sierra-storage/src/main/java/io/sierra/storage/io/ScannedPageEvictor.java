@@ -11,7 +11,7 @@ import java.util.concurrent.LinkedBlockingQueue;
  * the disk, only the most recent stay in the page cache. A store that fits into half the memory is
  * exempt, so that repeated scans find the store cached. Thread-safe.
  */
-final class ScanWindow {
+final class ScannedPageEvictor {
     private static final long MEMORY_BYTES = memoryBytes();
     private static final long WINDOW_BYTES = Math.clamp(MEMORY_BYTES / 16, 16 << 20, 2L << 30);
 
@@ -20,7 +20,7 @@ final class ScanWindow {
 
     private record ScannedPages(MemorySegment chunk, int pages) {}
 
-    private ScanWindow() {}
+    private ScannedPageEvictor() {}
 
     /** Returns the memory of the container or machine. */
     private static long memoryBytes() {

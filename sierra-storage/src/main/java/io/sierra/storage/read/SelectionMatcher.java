@@ -5,8 +5,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Tests events against an {@link EventSelection}. Not thread-safe. */
-final class EventMatcher {
-    private static final EventMatcher EVERYTHING = new EventMatcher(EventSelection.ALL);
+final class SelectionMatcher {
+    private static final SelectionMatcher EVERYTHING = new SelectionMatcher(EventSelection.ALL);
 
     private final boolean isEverything;
     private final long fromNanos;
@@ -17,11 +17,11 @@ final class EventMatcher {
     private final @Nullable EventNames names;
     private final @Nullable TextSearch search;
 
-    static EventMatcher of(EventSelection selection) {
-        return selection.isEverything() ? EVERYTHING : new EventMatcher(selection);
+    static SelectionMatcher of(EventSelection selection) {
+        return selection.isEverything() ? EVERYTHING : new SelectionMatcher(selection);
     }
 
-    private EventMatcher(EventSelection selection) {
+    private SelectionMatcher(EventSelection selection) {
         isEverything = selection.isEverything();
         fromNanos = TimeUnit.MILLISECONDS.toNanos(selection.fromMillis());
         lastNanos =

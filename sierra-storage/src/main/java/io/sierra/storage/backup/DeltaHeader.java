@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * @param history identifies the store, and differs in a restored copy
  * @param parts the number of separate objects whose records precede the entry's own records
  */
-record Delta(
+record DeltaHeader(
         long id,
         long previousId,
         long number,
@@ -57,8 +57,8 @@ record Delta(
 
     private static final int FIXED_BYTES = 62;
 
-    static Delta fence(long number, long millis, UUID history) {
-        return new Delta(
+    static DeltaHeader fence(long number, long millis, UUID history) {
+        return new DeltaHeader(
                 newId(),
                 /* previousId= */ 0,
                 number,
@@ -113,8 +113,8 @@ record Delta(
                 .flip();
     }
 
-    static Delta decode(ByteBuffer in) throws IOException {
-        return new Delta(
+    static DeltaHeader decode(ByteBuffer in) throws IOException {
+        return new DeltaHeader(
                 in.getLong(),
                 in.getLong(),
                 in.getLong(),
