@@ -1,5 +1,7 @@
 package io.sierra.cluster.remote;
 
+import static io.sierra.storage.read.internal.EventViews.payloadOf;
+
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.Features;
@@ -102,13 +104,11 @@ public final class FormerReplicas {
                         Long.MAX_VALUE,
                         reader.watermark(partitionId),
                         tombstone -> {
-                            byte[] payload = new byte[tombstone.payloadLengthBytes()];
-                            tombstone.copyPayload(payload, 0);
                             bucket.applyAhead(
                                     partitionId,
                                     tombstone.streamVersion(),
                                     tombstone.timestampNanos(),
-                                    payload);
+                                    payloadOf(tombstone));
                             progressOf(bucket)
                                     .appliedAhead
                                     .put(partitionId, tombstone.streamVersion() + 1);
@@ -155,13 +155,12 @@ public final class FormerReplicas {
 
     private void follow(EventView tombstone, BucketStore bucket) {
         int partitionId = tombstone.partitionId();
-        byte[] payload = new byte[tombstone.payloadLengthBytes()];
-        tombstone.copyPayload(payload, 0);
+
         bucket.follow(
                 partitionId,
                 tombstone.streamVersion(),
                 tombstone.timestampNanos(),
-                payload,
+                payloadOf(tombstone),
                 known.commonEnd(partitionId, Long.MAX_VALUE));
         progressOf(bucket).followed.merge(partitionId, tombstone.streamVersion() + 1, Math::max);
     }

@@ -1,5 +1,8 @@
 package io.sierra.server.access;
 
+import static io.sierra.storage.read.internal.EventViews.nameOf;
+import static io.sierra.storage.read.internal.EventViews.payloadOf;
+
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
@@ -206,12 +209,8 @@ final class StreamUserStore implements UserStore {
 
     private boolean onEvent(EventView event) {
         nextVersion = event.streamVersion() + 1;
-        byte[] name = new byte[event.nameLengthBytes()];
-        event.copyName(name, 0);
-        byte[] payload = new byte[event.payloadLengthBytes()];
-        event.copyPayload(payload, 0);
-        String text = new String(payload, StandardCharsets.UTF_8);
-        switch (new String(name, StandardCharsets.UTF_8)) {
+        String text = new String(payloadOf(event), StandardCharsets.UTF_8);
+        switch (new String(nameOf(event), StandardCharsets.UTF_8)) {
             case SET -> set(text);
             case DELETED -> {
                 if (!text.equals(User.DEFAULT)) { // the default user always exists

@@ -1,5 +1,7 @@
 package io.sierra.server.groups;
 
+import static io.sierra.storage.read.internal.EventViews.payloadOf;
+
 import io.sierra.cluster.Node;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.id.OwnEvents;
@@ -228,12 +230,6 @@ final class GroupStateStream {
         } catch (IOException _) {
             return false;
         }
-    }
-
-    private static byte[] payloadOf(EventView event) {
-        byte[] payload = new byte[event.payloadLengthBytes()];
-        event.copyPayload(payload, 0);
-        return payload;
     }
 
     private static @Nullable Group stateIn(EventView event, int partitions) throws IOException {

@@ -1,5 +1,7 @@
 package io.sierra.server.internal;
 
+import static io.sierra.storage.read.internal.EventViews.streamIdBytesOf;
+
 import io.sierra.cluster.subscription.Progress;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.storage.read.EventReader;
@@ -102,8 +104,7 @@ public final class ConsumerLag {
     }
 
     private boolean mark(EventView event) {
-        byte[] stream = new byte[event.streamIdLengthBytes()];
-        event.copyStreamId(stream, 0);
+        byte[] stream = streamIdBytesOf(event);
         SystemStreamKind kind = SystemStreamKind.of(stream, stream.length);
         boolean isRecord =
                 SystemStreamKind.Reader.FEED.omits(kind)

@@ -1,5 +1,7 @@
 package io.sierra.server.resp;
 
+import static io.sierra.storage.read.internal.EventViews.payloadOf;
+
 import io.sierra.server.text.Utf8;
 import io.sierra.storage.read.EventView;
 import java.nio.ByteBuffer;
@@ -57,8 +59,7 @@ public final class EntryFields {
         if (event.payloadLengthBytes() >= Math.min(out.longFromBytes(), MAX_COPIED_BYTES)) {
             return LongEntryFields.write(event.keepPayload(), out);
         }
-        byte[] payload = new byte[event.payloadLengthBytes()];
-        event.copyPayload(payload, 0);
+        byte[] payload = payloadOf(event);
         List<byte[]> fields = decode(payload);
         if (fields != null) {
             out.arrayHeader(fields.size());

@@ -1,5 +1,7 @@
 package io.sierra.server.resp;
 
+import static io.sierra.storage.read.internal.EventViews.nameOf;
+
 import io.sierra.storage.read.EventView;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -35,9 +37,7 @@ public final class EntryReplies {
     private static void namedEvent(EventView event, RespWriter writer) {
         writer.arrayHeader(2 * (event.isErased() ? FIELDS + 1 : FIELDS));
         writer.bulk("name");
-        byte[] name = new byte[event.nameLengthBytes()];
-        event.copyName(name, 0);
-        writer.bulk(name);
+        writer.bulk(nameOf(event));
         writer.bulk("payload");
         writer.bulk(event.payloadLengthBytes(), event::copyPayload, event::keepPayload);
         writer.bulk("metadata");

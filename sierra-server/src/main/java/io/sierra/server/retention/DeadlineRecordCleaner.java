@@ -11,7 +11,9 @@ import io.sierra.storage.deadline.internal.PendingDeadline;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.storage.read.ListedStream;
+import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.DeadlineStreamContents;
+import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -136,40 +138,40 @@ final class DeadlineRecordCleaner {
 
     private void add(ListedStream records, long watermark, Plan plan, long nowMillis)
             throws IOException {
-        long[] first = {Long.MAX_VALUE};
-        DeadlineStreamContents[] contents = {DeadlineStreamContents.NOTHING};
-        var _ =
-                node.reader()
-                        .scanStream(
+        record First(long sequence, DeadlineStreamContents contents) {}
+        First first =
+                FirstEvent.inStream(
+                                node.reader(),
                                 records.streamId(),
                                 records.partitionKey(),
-                                0,
-                                Long.MAX_VALUE,
-                                /* count= */ 1,
+                                ScanRange.ascending(0, Long.MAX_VALUE),
                                 watermark,
-                                event -> {
-                                    first[0] = event.partitionSequence();
-                                    contents[0] = DeadlineStreamContents.of(event);
-                                    return false;
-                                });
+                                event ->
+                                        new First(
+                                                event.partitionSequence(),
+                                                DeadlineStreamContents.of(event)))
+                        .orElse(new First(Long.MAX_VALUE, DeadlineStreamContents.NOTHING));
         String name = records.streamId().toString();
-        if (contents[0] == DeadlineStreamContents.NOTHING) {
-            contents[0] =
-                    DeadlineStreamContents.of(
-                            node.reader(), records.streamId(), records.partitionKey(), watermark);
-        }
-        if (contents[0] == DeadlineStreamContents.ORDINARY_EVENTS) {
-            plan.exempt(new Kept(name, first[0], first[0]));
+        DeadlineStreamContents contents =
+                first.contents == DeadlineStreamContents.NOTHING
+                        ? DeadlineStreamContents.of(
+                                node.reader(),
+                                records.streamId(),
+                                records.partitionKey(),
+                                watermark)
+                        : first.contents;
+        if (contents == DeadlineStreamContents.ORDINARY_EVENTS) {
+            plan.exempt(new Kept(name, first.sequence, first.sequence));
             return;
         }
         PendingDeadline pending = PendingDeadline.find(node.reader(), records, watermark);
         if (pending == null) {
-            plan.removeFrom(first[0]);
+            plan.removeFrom(first.sequence);
         } else if (nowMillis - TimeUnit.NANOSECONDS.toMillis(records.lastNanos()) < RECENT_MILLIS) {
             // An exemption would keep all records of a stream whose deadline is renewed constantly.
-            plan.endBefore(new Kept(name, first[0], pending.sequence()));
+            plan.endBefore(new Kept(name, first.sequence, pending.sequence()));
         } else {
-            plan.exempt(new Kept(name, first[0], pending.sequence()));
+            plan.exempt(new Kept(name, first.sequence, pending.sequence()));
         }
     }
 }

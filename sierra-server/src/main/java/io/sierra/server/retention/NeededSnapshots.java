@@ -1,5 +1,6 @@
 package io.sierra.server.retention;
 
+import static io.sierra.storage.read.internal.EventViews.metadataOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.Node;
@@ -58,9 +59,7 @@ final class NeededSnapshots {
 
     private boolean add(EventView event) {
         if (!event.isErased()) {
-            byte[] metadata = new byte[event.metadataLengthBytes()];
-            event.copyMetadata(metadata, 0);
-            SnapshotStreamNaming.Header header = SnapshotStreamNaming.headerOf(metadata);
+            SnapshotStreamNaming.Header header = SnapshotStreamNaming.headerOf(metadataOf(event));
             lastVersion = event.streamVersion();
             newestByKind.merge(
                     new String(event.storedName(), UTF_8)

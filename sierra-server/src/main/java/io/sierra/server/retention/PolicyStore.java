@@ -5,10 +5,12 @@ import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.internal.SystemStream;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.EventViews;
+import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -87,23 +89,16 @@ final class PolicyStore {
      * delete more than the lost state did.
      */
     private RetentionState stateAt(long version, long end) throws IOException {
-        List<byte[]> found = new ArrayList<>();
-        var _ =
-                node.reader()
-                        .scanStream(
-                                OwnStreams.RETENTION,
-                                OwnStreams.KEY_OF_RULES,
-                                version,
-                                version,
-                                /* count= */ 1,
-                                end,
-                                event -> {
-                                    byte[] payload = new byte[event.payloadLengthBytes()];
-                                    event.copyPayload(payload, 0);
-                                    return found.add(payload);
-                                });
+        Optional<byte[]> payload =
+                FirstEvent.inStream(
+                        node.reader(),
+                        OwnStreams.RETENTION,
+                        OwnStreams.KEY_OF_RULES,
+                        ScanRange.ascending(version, version),
+                        end,
+                        EventViews::payloadOf);
         try {
-            return found.isEmpty() ? RetentionState.EMPTY : RetentionState.decode(found.getFirst());
+            return payload.isEmpty() ? RetentionState.EMPTY : RetentionState.decode(payload.get());
         } catch (IOException e) {
             throw new IOException(
                     "event %d of %s cannot be read: %s"

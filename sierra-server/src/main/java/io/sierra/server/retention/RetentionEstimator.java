@@ -4,7 +4,10 @@ import io.sierra.cluster.Node;
 import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.retention.internal.PolicyVisibility;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ListedStream;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -58,21 +61,14 @@ final class RetentionEstimator {
     static OptionalLong millisFrom(Node node, ListedStream stream, long version)
             throws IOException {
         EventReader reader = node.reader();
-        OptionalLong[] millis = {OptionalLong.empty()};
-        var _ =
-                reader.scanStream(
+        return FirstEvent.inStream(
+                        reader,
                         stream.streamId(),
                         stream.partitionKey(),
-                        version,
-                        Long.MAX_VALUE,
-                        /* count= */ 1,
+                        ScanRange.ascending(version, Long.MAX_VALUE),
                         reader.watermark(stream.partitionId()),
-                        event -> {
-                            millis[0] =
-                                    OptionalLong.of(
-                                            TimeUnit.NANOSECONDS.toMillis(event.timestampNanos()));
-                            return false;
-                        });
-        return millis[0];
+                        EventView::timestampNanos)
+                .map(nanos -> OptionalLong.of(TimeUnit.NANOSECONDS.toMillis(nanos)))
+                .orElse(OptionalLong.empty());
     }
 }

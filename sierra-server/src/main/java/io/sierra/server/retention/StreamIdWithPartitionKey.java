@@ -1,5 +1,8 @@
 package io.sierra.server.retention;
 
+import static io.sierra.storage.read.internal.EventViews.partitionKeyOf;
+import static io.sierra.storage.read.internal.EventViews.streamIdOf;
+
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.EventView;
@@ -8,13 +11,7 @@ import io.sierra.storage.read.ListedStream;
 /** A stream id with its partition key. The same id can exist in several partitions. */
 record StreamIdWithPartitionKey(StreamId id, PartitionKey key) {
     static StreamIdWithPartitionKey of(EventView event) {
-        byte[] name = new byte[event.streamIdLengthBytes()];
-        event.copyStreamId(name, 0);
-        return new StreamIdWithPartitionKey(
-                StreamId.ofUtf8(name),
-                new PartitionKey(
-                        event.partitionKeyMostSignificantBits(),
-                        event.partitionKeyLeastSignificantBits()));
+        return new StreamIdWithPartitionKey(streamIdOf(event), partitionKeyOf(event));
     }
 
     static StreamIdWithPartitionKey of(ListedStream listed) {

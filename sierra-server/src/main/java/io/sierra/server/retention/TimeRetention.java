@@ -1,5 +1,7 @@
 package io.sierra.server.retention;
 
+import static io.sierra.storage.read.internal.EventViews.payloadOf;
+import static io.sierra.storage.read.internal.EventViews.tombstoneOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.Node;
@@ -324,15 +326,7 @@ final class TimeRetention {
     }
 
     private static boolean isOfOtherPrefix(EventView event, Rule rule, List<ExpiredRange> found) {
-        byte[] payload = new byte[event.payloadLengthBytes()];
-        event.copyPayload(payload, 0);
-        Erasure tombstone =
-                Erasure.parse(
-                        event.partitionId(),
-                        event.streamVersion(),
-                        /* segmentNumber= */ 0,
-                        event.timestampNanos(),
-                        payload);
+        Erasure tombstone = tombstoneOf(event);
         if (tombstone != null
                 && tombstone.expiry() instanceof Expiry.Prefix(String prefix, List<String> except)
                 && prefix.equals(rule.name())) {
@@ -340,7 +334,7 @@ final class TimeRetention {
                     new ExpiredRange(
                             tombstone.lastSequence() + 1,
                             except,
-                            TrimTombstoneMetadata.parse(payload).latestMillis()));
+                            TrimTombstoneMetadata.parse(payloadOf(event)).latestMillis()));
         }
         return found.isEmpty();
     }

@@ -5,7 +5,10 @@ import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.SetAsideStreams;
 import io.sierra.server.streams.StreamGroups;
 import io.sierra.storage.read.EraseOrder;
+import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -129,21 +132,16 @@ final class TrimPlanner {
         long high = nextVersion(stream);
         while (low < high) {
             long middle = (low + high) >>> 1;
-            long[] found = {Long.MAX_VALUE};
-            var _ =
-                    node.reader()
-                            .scanStream(
+            long found =
+                    FirstEvent.inStream(
+                                    node.reader(),
                                     stream.id(),
                                     stream.key(),
-                                    middle,
-                                    high - 1,
-                                    /* count= */ 1,
+                                    ScanRange.ascending(middle, high - 1),
                                     watermarkOf(stream),
-                                    event -> {
-                                        found[0] = event.partitionSequence();
-                                        return false;
-                                    });
-            if (found[0] < sequence) {
+                                    EventView::partitionSequence)
+                            .orElse(Long.MAX_VALUE);
+            if (found < sequence) {
                 low = middle + 1;
             } else {
                 high = middle;

@@ -1,5 +1,7 @@
 package io.sierra.server.streams;
 
+import static io.sierra.storage.read.internal.EventViews.payloadOf;
+
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
@@ -89,11 +91,7 @@ final class StoredRequestLog implements RequestLog {
         if (isOwn) {
             memory.requirePage(pageBytes);
         }
-        byte[] payload = new byte[isOwn ? event.payloadLengthBytes() : 0];
-        if (isOwn) {
-            event.copyPayload(payload, 0);
-        }
-        return new Event(event.streamVersion(), isSnapshot, payload);
+        return new Event(event.streamVersion(), isSnapshot, isOwn ? payloadOf(event) : new byte[0]);
     }
 
     /** Builds the append of a log event. A null {@code id} is generated. */

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.sierra.server.cli.tool.JsonText;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.Optional;
@@ -33,24 +32,6 @@ final class FrameFieldFormatter {
 
     static Instant time(FrameReader frame) {
         return Instant.ofEpochMilli(TimeUnit.NANOSECONDS.toMillis(frame.timestampNanos()));
-    }
-
-    static byte[] name(FrameReader frame) {
-        byte[] bytes = new byte[frame.nameLengthBytes()];
-        frame.copyName(ByteBuffer.wrap(bytes));
-        return bytes;
-    }
-
-    static byte[] metadata(FrameReader frame) {
-        byte[] bytes = new byte[frame.metadataLengthBytes()];
-        frame.copyMetadata(ByteBuffer.wrap(bytes));
-        return bytes;
-    }
-
-    static byte[] payload(FrameReader frame) {
-        byte[] bytes = new byte[frame.payloadLengthBytes()];
-        frame.copyPayload(ByteBuffer.wrap(bytes));
-        return bytes;
     }
 
     /** Writes valid UTF-8 as a string, and other bytes as base64 in {@code <field>_base64}. */

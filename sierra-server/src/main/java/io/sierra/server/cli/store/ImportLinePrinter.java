@@ -1,10 +1,7 @@
 package io.sierra.server.cli.store;
 
 import static io.sierra.server.cli.store.FrameFieldFormatter.eventId;
-import static io.sierra.server.cli.store.FrameFieldFormatter.metadata;
-import static io.sierra.server.cli.store.FrameFieldFormatter.name;
 import static io.sierra.server.cli.store.FrameFieldFormatter.partitionKey;
-import static io.sierra.server.cli.store.FrameFieldFormatter.payload;
 import static io.sierra.server.cli.store.FrameFieldFormatter.time;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -36,11 +33,11 @@ final class ImportLinePrinter implements FramePrinter {
             writer.write(
                     new EventLineWriter.Event(
                             frame.streamId().toString(),
-                            new String(name(frame), UTF_8),
+                            new String(frame.nameBytes(), UTF_8),
                             frame.isErased(),
                             time(frame).toEpochMilli(),
-                            payload(frame),
-                            metadata(frame),
+                            frame.payloadBytes(),
+                            frame.metadataBytes(),
                             eventId(frame).toString(),
                             partitionKey(frame).toString(),
                             frame.streamVersion(),
@@ -57,7 +54,8 @@ final class ImportLinePrinter implements FramePrinter {
                 || (Deadline.isRecordStream(stream)
                         && (frame.isErased()
                                 ? Deadline.isRecordKey(stream, frame.partitionKey())
-                                : Deadline.isStoredRecord(name(frame), metadata(frame))));
+                                : Deadline.isStoredRecord(
+                                        frame.nameBytes(), frame.metadataBytes())));
     }
 
     @Override

@@ -1,10 +1,7 @@
 package io.sierra.server.cli.store;
 
 import static io.sierra.server.cli.store.FrameFieldFormatter.eventId;
-import static io.sierra.server.cli.store.FrameFieldFormatter.metadata;
-import static io.sierra.server.cli.store.FrameFieldFormatter.name;
 import static io.sierra.server.cli.store.FrameFieldFormatter.partitionKey;
-import static io.sierra.server.cli.store.FrameFieldFormatter.payload;
 import static io.sierra.server.cli.store.FrameFieldFormatter.time;
 import static io.sierra.server.cli.store.FrameFieldFormatter.transactionId;
 import static io.sierra.server.cli.store.FrameFieldFormatter.writeData;
@@ -92,9 +89,9 @@ final class JsonFramePrinter implements FramePrinter {
         json.writeNumberField("partition_sequence", frame.partitionSequence());
         json.writeStringField("event_id", eventId(frame).toString());
         json.writeStringField("time", time(frame).toString());
-        writeData(json, "name", name(frame));
-        writeData(json, "metadata", metadata(frame));
-        writeData(json, "payload", payload(frame));
+        writeData(json, "name", frame.nameBytes());
+        writeData(json, "metadata", frame.metadataBytes());
+        writeData(json, "payload", frame.payloadBytes());
         end();
     }
 

@@ -1,10 +1,7 @@
 package io.sierra.server.cli.store;
 
 import static io.sierra.server.cli.store.FrameFieldFormatter.eventId;
-import static io.sierra.server.cli.store.FrameFieldFormatter.metadata;
-import static io.sierra.server.cli.store.FrameFieldFormatter.name;
 import static io.sierra.server.cli.store.FrameFieldFormatter.partitionKey;
-import static io.sierra.server.cli.store.FrameFieldFormatter.payload;
 import static io.sierra.server.cli.store.FrameFieldFormatter.time;
 import static io.sierra.server.cli.store.FrameFieldFormatter.transactionId;
 
@@ -96,13 +93,13 @@ final class TextFramePrinter implements FramePrinter {
                 frame.streamVersion(),
                 frame.partitionId(),
                 frame.partitionSequence(),
-                text(name(frame)),
+                text(frame.nameBytes()),
                 time(frame),
                 eventId(frame),
                 file,
                 frame.fileOffset());
-        data("metadata", metadata(frame));
-        data("payload", payload(frame));
+        data("metadata", frame.metadataBytes());
+        data("payload", frame.payloadBytes());
     }
 
     private void data(String what, byte[] bytes) {

@@ -1,5 +1,7 @@
 package io.sierra.server.commands.events;
 
+import static io.sierra.storage.read.internal.EventViews.tombstoneOf;
+
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
@@ -210,15 +212,7 @@ public record StreamOrder(
                 || !eventName.equals(new String(event.storedName(), StandardCharsets.UTF_8))) {
             return null;
         }
-        byte[] payload = new byte[event.payloadLengthBytes()];
-        event.copyPayload(payload, 0);
-        Erasure erasure =
-                Erasure.parse(
-                        event.partitionId(),
-                        event.streamVersion(),
-                        /* segmentNumber= */ 0,
-                        event.timestampNanos(),
-                        payload);
+        Erasure erasure = tombstoneOf(event);
         return erasure == null || !erasure.streamId().equals(streamId)
                 ? null
                 : new Stored(

@@ -1,9 +1,10 @@
 package io.sierra.server.commands.feed;
 
+import static io.sierra.storage.read.internal.EventViews.partitionKeyOf;
+import static io.sierra.storage.read.internal.EventViews.tombstoneOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.subscription.EventFilter;
-import io.sierra.protocol.id.PartitionKey;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.push.EventMatcher;
 import io.sierra.server.connection.RefusedException;
@@ -11,7 +12,6 @@ import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EventView;
 import java.util.List;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Adds the tombstones of the streams with a prefix to another filter. Not thread-safe. */
@@ -35,7 +35,7 @@ final class ErasureFilter implements EventFilter {
 
     @Override
     public boolean matches(EventView event) {
-        Erasure erasure = isTombstone(event) ? parse(event) : null;
+        Erasure erasure = isTombstone(event) ? tombstoneOf(event) : null;
         return events.matches(event)
                 || (erasure != null && erasure.streamId().toString().startsWith(prefix));
     }
@@ -44,26 +44,6 @@ final class ErasureFilter implements EventFilter {
     private boolean isTombstone(EventView event) {
         return event.streamIdLengthBytes() == Erasure.STREAM.lengthBytes()
                 && tombstones.matches(event)
-                && Erasure.keyOf(event.partitionId())
-                        .equals(
-                                PartitionKey.of(
-                                        new UUID(
-                                                event.partitionKeyMostSignificantBits(),
-                                                event.partitionKeyLeastSignificantBits())));
-    }
-
-    static @Nullable Erasure parse(EventView event) {
-        return Erasure.parse(
-                event.partitionId(),
-                event.streamVersion(),
-                /* segmentNumber= */ 0,
-                event.timestampNanos(),
-                payloadOf(event));
-    }
-
-    static byte[] payloadOf(EventView event) {
-        byte[] payload = new byte[event.payloadLengthBytes()];
-        event.copyPayload(payload, 0);
-        return payload;
+                && Erasure.keyOf(event.partitionId()).equals(partitionKeyOf(event));
     }
 }

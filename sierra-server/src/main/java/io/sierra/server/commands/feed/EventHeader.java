@@ -1,11 +1,14 @@
 package io.sierra.server.commands.feed;
 
+import static io.sierra.storage.read.internal.EventViews.streamIdBytesOf;
+
 import io.sierra.protocol.internal.EventHash;
 import io.sierra.protocol.internal.FractionalTime;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
 
 /**
@@ -59,8 +62,7 @@ record EventHeader(
     }
 
     private static boolean isState(EventView event) {
-        byte[] stream = new byte[event.streamIdLengthBytes()];
-        event.copyStreamId(stream, 0);
+        byte[] stream = streamIdBytesOf(event);
         SystemStreamKind kind = SystemStreamKind.of(stream, stream.length);
         // The records that subscriptions omit can share a transaction with application events.
         return SystemStreamKind.Reader.FEED.omits(kind)
@@ -69,18 +71,13 @@ record EventHeader(
 
     /** Returns the hash of the event before a position; unknown if that event has expired. */
     static int hashBefore(EventReader reader, int partitionId, long position) throws IOException {
-        int[] hash = {EventHash.UNKNOWN};
-        if (position > 0) {
-            EventVisitor visitor =
-                    event -> {
-                        hash[0] = of(event).hash();
-                        return false;
-                    };
-            var _ =
-                    reader.scanPartition(
-                            partitionId, position - 1, position - 1, 1, position, visitor);
+        if (position <= 0) {
+            return EventHash.UNKNOWN;
         }
-        return hash[0];
+        ScanRange previous = ScanRange.ascending(position - 1, position - 1);
+        return FirstEvent.inPartition(
+                        reader, partitionId, previous, position, event -> of(event).hash())
+                .orElse(EventHash.UNKNOWN);
     }
 
     int hash() {

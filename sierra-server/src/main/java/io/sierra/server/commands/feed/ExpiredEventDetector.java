@@ -1,5 +1,8 @@
 package io.sierra.server.commands.feed;
 
+import static io.sierra.storage.read.internal.EventViews.payloadOf;
+import static io.sierra.storage.read.internal.EventViews.tombstoneOf;
+
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.storage.erase.Erasure;
@@ -140,13 +143,12 @@ final class ExpiredEventDetector {
         boolean[] continues = {first < watermark};
         EventVisitor bounded =
                 event -> {
-                    Erasure tombstone = ErasureFilter.parse(event);
+                    Erasure tombstone = tombstoneOf(event);
                     continues[0] =
                             event.partitionSequence() >= first
                                     && (tombstone == null
                                             || tombstone.expiry() == null
-                                            || visitor.test(
-                                                    tombstone, ErasureFilter.payloadOf(event)));
+                                            || visitor.test(tombstone, payloadOf(event)));
                     return continues[0];
                 };
         for (long next = Long.MAX_VALUE; continues[0] && next != ScanRange.NO_MORE; ) {

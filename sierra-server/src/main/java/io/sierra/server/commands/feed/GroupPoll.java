@@ -1,5 +1,6 @@
 package io.sierra.server.commands.feed;
 
+import static io.sierra.storage.read.internal.EventViews.streamIdBytesOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.subscription.EventFilter;
@@ -17,7 +18,8 @@ import io.sierra.server.internal.PollerRegistry;
 import io.sierra.server.internal.PollerRegistry.MemberKey;
 import io.sierra.server.internal.PollerStatus;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -212,21 +214,18 @@ final class GroupPoll extends FeedReply {
             throws IOException {
         int partitionId = entry.partitionId();
         long sequence = entry.sequence();
-        List<Unacknowledged.Event> found = new ArrayList<>();
-        EventVisitor visitor =
-                event -> {
-                    byte[] stream = new byte[event.streamIdLengthBytes()];
-                    event.copyStreamId(stream, 0);
-                    found.add(
-                            new Unacknowledged.Event(
-                                    partitionId,
-                                    sequence,
-                                    new String(stream, UTF_8),
-                                    event.streamVersion()));
-                    return false;
-                };
-        var _ = reader.scanPartition(partitionId, sequence, sequence, 1, sequence + 1, visitor);
-        return found.isEmpty() ? null : found.getFirst();
+        return FirstEvent.inPartition(
+                        reader,
+                        partitionId,
+                        ScanRange.ascending(sequence, sequence),
+                        sequence + 1,
+                        event ->
+                                new Unacknowledged.Event(
+                                        partitionId,
+                                        sequence,
+                                        new String(streamIdBytesOf(event), UTF_8),
+                                        event.streamVersion()))
+                .orElse(null);
     }
 
     @Override

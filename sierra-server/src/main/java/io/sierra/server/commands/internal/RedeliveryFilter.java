@@ -1,5 +1,7 @@
 package io.sierra.server.commands.internal;
 
+import static io.sierra.storage.read.internal.EventViews.streamIdBytesOf;
+
 import io.sierra.server.groups.AsideStream;
 import io.sierra.server.groups.Group.Share;
 import io.sierra.server.groups.internal.Receipt;
@@ -40,9 +42,7 @@ public record RedeliveryFilter(
         if (firstSequences.isEmpty()) {
             return event.partitionSequence() >= next;
         }
-        byte[] id = new byte[event.streamIdLengthBytes()];
-        event.copyStreamId(id, 0);
-        String stream = new String(id, StandardCharsets.UTF_8);
+        String stream = new String(streamIdBytesOf(event), StandardCharsets.UTF_8);
         return event.partitionSequence() >= firstSequences.getOrDefault(stream, next);
     }
 }

@@ -9,6 +9,7 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -65,19 +66,14 @@ public final class EntryPosition {
 
     /** Returns the id of the entry at a version, or null if there is no such entry. */
     public @Nullable EntryId idOf(long version) throws IOException {
-        @Nullable EntryId[] found = {null};
-        var _ =
-                reader.scanStream(
+        return FirstEvent.inStream(
+                        reader,
                         streamId,
                         key,
-                        new ScanRange(version, version, /* isBackwards= */ false),
-                        /* count= */ 1,
+                        ScanRange.ascending(version, version),
                         watermark,
-                        event -> {
-                            found[0] = EntryId.of(event);
-                            return false;
-                        });
-        return found[0];
+                        EntryId::of)
+                .orElse(null);
     }
 
     /**

@@ -13,7 +13,10 @@ import io.sierra.storage.read.ListIncompleteException;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
+import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,10 +28,6 @@ record ResolvedStream(StreamId id, PartitionKey key, long watermark, long lastVe
     static final ScanRange NEWEST_FIRST = new ScanRange(0, Long.MAX_VALUE, true);
 
     private static final byte[] NOTHING = {};
-
-    interface EventAction {
-        void accept(EventView event);
-    }
 
     /**
      * Locates a stream under its default partition key, or else under the first explicit key found.
@@ -92,21 +91,10 @@ record ResolvedStream(StreamId id, PartitionKey key, long watermark, long lastVe
                 && reader.firstVersion(id, key, now) != reader.firstVersion(id, key, watermark);
     }
 
-    /** Visits the first event in the given scan order; returns false if the stream is empty. */
-    boolean visitFirst(ScanRange order, EventReader reader, EventAction action) throws IOException {
-        boolean[] isFound = {false};
-        var _ =
-                reader.scanStream(
-                        id,
-                        key,
-                        order,
-                        /* count= */ 1,
-                        watermark,
-                        event -> {
-                            action.accept(event);
-                            isFound[0] = true;
-                            return false;
-                        });
-        return isFound[0];
+    /** Maps the first event in the given scan order; the result is empty if the stream is empty. */
+    <T> Optional<T> first(
+            ScanRange order, EventReader reader, Function<EventView, @Nullable T> mapper)
+            throws IOException {
+        return FirstEvent.inStream(reader, id, key, order, watermark, mapper);
     }
 }

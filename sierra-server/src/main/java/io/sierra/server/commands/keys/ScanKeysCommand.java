@@ -12,11 +12,16 @@ import io.sierra.server.connection.Request;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.text.GlobPattern;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ListedStream;
+import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.read.internal.EventViews;
+import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * {@code SCAN <cursor> [MATCH <pattern>] [COUNT <n>] [TYPE <type>]}.
@@ -85,26 +90,16 @@ public final class ScanKeysCommand extends KeyCommand {
                     (int) Long.remainderUnsigned(cursor - 1, partitioning.partitionCount());
             long sequence = Long.divideUnsigned(cursor - 1, partitioning.partitionCount());
             long watermark = context.reader().watermark(partitionId);
-            byte[][] name = {NOTHING};
-            if (sequence >= 0 && sequence < watermark) {
-                var _ =
-                        context.reader()
-                                .scanPartition(
-                                        partitionId,
-                                        sequence,
-                                        sequence,
-                                        /* count= */ 1,
-                                        watermark,
-                                        event -> {
-                                            name[0] = new byte[event.streamIdLengthBytes()];
-                                            event.copyStreamId(name[0], 0);
-                                            return false;
-                                        });
-            }
-            if (name[0].length == 0) {
-                throw new RefusedException("ERR invalid cursor");
-            }
-            return name[0];
+            Optional<byte[]> name =
+                    sequence < 0 || sequence >= watermark
+                            ? Optional.empty()
+                            : FirstEvent.inPartition(
+                                    context.reader(),
+                                    partitionId,
+                                    ScanRange.ascending(sequence, sequence),
+                                    watermark,
+                                    EventViews::streamIdBytesOf);
+            return name.orElseThrow(() -> new RefusedException("ERR invalid cursor"));
         }
     }
 
@@ -112,7 +107,7 @@ public final class ScanKeysCommand extends KeyCommand {
     private static long cursorAfter(List<ListedStream> streams, ReadContext context)
             throws IOException {
         EventReader reader = context.reader();
-        long[] sequence = {-1};
+
         for (ListedStream listed : streams.reversed()) {
             ResolvedStream stream =
                     new ResolvedStream(
@@ -120,14 +115,11 @@ public final class ScanKeysCommand extends KeyCommand {
                             listed.partitionKey(),
                             reader.watermark(listed.partitionId()),
                             listed.lastVersion());
-            var _ =
-                    stream.visitFirst(
-                            ResolvedStream.NEWEST_FIRST,
-                            reader,
-                            event -> sequence[0] = event.partitionSequence());
-            if (sequence[0] >= 0) {
+            Optional<Long> sequence =
+                    stream.first(ResolvedStream.NEWEST_FIRST, reader, EventView::partitionSequence);
+            if (sequence.isPresent()) {
                 int partitionCount = context.node().partitioning().partitionCount();
-                return sequence[0] * partitionCount + listed.partitionId() + 1;
+                return sequence.get() * partitionCount + listed.partitionId() + 1;
             }
         }
         throw new IOException(

@@ -20,6 +20,7 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.LongRead;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -162,26 +163,18 @@ public final class StreamInfoCommand extends KeyCommand {
         out.bulk("max-deleted-entry-id");
         out.bulk(NO_ID);
         number("entries-added", stream.lastVersion() + 1, out);
-        String[] first = {NO_ID};
-        var _ =
-                stream.visitFirst(
-                        ResolvedStream.OLDEST_FIRST,
-                        reader,
-                        event -> first[0] = EntryReplies.id(event));
         out.bulk("recorded-first-entry-id");
-        out.bulk(first[0]);
+        out.bulk(stream.first(ResolvedStream.OLDEST_FIRST, reader, EntryReplies::id).orElse(NO_ID));
     }
 
     /** Returns the id of the last entry, even if a trim has removed that entry. */
     private static String lastId(ResolvedStream stream, EventReader reader) throws IOException {
-        String[] id = {NO_ID};
-        if (!stream.visitFirst(
-                ResolvedStream.NEWEST_FIRST, reader, event -> id[0] = EntryReplies.id(event))) {
-            return new EntryPosition(reader, stream.id(), stream.key(), stream.watermark())
-                    .lastId(stream.lastVersion())
-                    .toString();
-        }
-        return id[0];
+        Optional<String> id = stream.first(ResolvedStream.NEWEST_FIRST, reader, EntryReplies::id);
+        return id.isPresent()
+                ? id.get()
+                : new EntryPosition(reader, stream.id(), stream.key(), stream.watermark())
+                        .lastId(stream.lastVersion())
+                        .toString();
     }
 
     private static void number(String name, long value, RespWriter out) {
@@ -193,7 +186,15 @@ public final class StreamInfoCommand extends KeyCommand {
             String name, ResolvedStream stream, ScanRange order, EventReader reader, RespWriter out)
             throws IOException {
         out.bulk(name);
-        if (!stream.visitFirst(order, reader, event -> EntryReplies.entry(event, out))) {
+        Optional<Boolean> written =
+                stream.first(
+                        order,
+                        reader,
+                        event -> {
+                            EntryReplies.entry(event, out);
+                            return true;
+                        });
+        if (written.isEmpty()) {
             out.nullValue();
         }
     }

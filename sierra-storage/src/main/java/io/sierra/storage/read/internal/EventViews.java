@@ -2,7 +2,9 @@ package io.sierra.storage.read.internal;
 
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.EventView;
+import org.jspecify.annotations.Nullable;
 
 /** Copies single fields of an event. Each call allocates, so hot paths reuse a buffer instead. */
 public final class EventViews {
@@ -40,5 +42,15 @@ public final class EventViews {
         byte[] payload = new byte[event.payloadLengthBytes()];
         event.copyPayload(payload, 0);
         return payload;
+    }
+
+    /** Parses an event of {@link Erasure#STREAM}; returns null if its payload is invalid. */
+    public static @Nullable Erasure tombstoneOf(EventView event) {
+        return Erasure.parse(
+                event.partitionId(),
+                event.streamVersion(),
+                /* segmentNumber= */ 0,
+                event.timestampNanos(),
+                payloadOf(event));
     }
 }
