@@ -18,6 +18,11 @@ public record Configuration(List<Member> voters, int serveFrom) {
         return voters.size() / 2 + 1;
     }
 
+    /** Returns true if a new partition still has too few voters to serve clients. */
+    boolean isGrowingToServe() {
+        return serveFrom > voters.size();
+    }
+
     /** Returns the next configuration; {@code wanted} is the current target number of voters. */
     Configuration next(List<Member> newVoters, int wanted) {
         int from = Math.min(serveFrom, wanted);

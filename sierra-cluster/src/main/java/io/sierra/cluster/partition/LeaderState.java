@@ -12,10 +12,16 @@ import org.jspecify.annotations.Nullable;
 
 /** The state of a leader during its term, including each member's replication progress. */
 final class LeaderState implements ReplicaRole {
+    /** A member that lags by fewer entries than this may become a voter or the leader. */
+    static final long NEARLY_COMPLETE = 1_000;
+
     /** Initial and minimum flow-control window: about one message. */
     private static final long FIRST_WINDOW_BYTES = 1 << 15;
 
     private static final long MAX_WINDOW_BYTES = 1 << 20;
+
+    private final ReplicaLog log;
+    private final ReplicaClock clock;
 
     /** Index of this term's START entry. Clients are served once that entry is committed. */
     final long startIndex;
@@ -26,7 +32,7 @@ final class LeaderState implements ReplicaRole {
     /** The leader's most recent broadcast round of APPEND messages. */
     Message.Round round;
 
-    long checkedAtMillis = Long.MIN_VALUE / 2;
+    long checkedAtMillis = ReplicaClock.NEVER;
 
     /** Earliest time at which the preferred leader is asked to take over. */
     long nextHandOver;
@@ -175,9 +181,12 @@ final class LeaderState implements ReplicaRole {
         }
     }
 
-    LeaderState(long startIndex, long nowMillis) {
-        this.startIndex = startIndex;
-        this.round = new Message.Round(0, nowMillis);
+    /** Starts a term whose START entry is the last entry of the log. */
+    LeaderState(ReplicaLog log, ReplicaClock clock) {
+        this.log = log;
+        this.clock = clock;
+        this.startIndex = log.end().index();
+        this.round = new Message.Round(0, clock.now());
     }
 
     /** Returns the members to which the log is replicated, in a fixed order. */
@@ -227,8 +236,21 @@ final class LeaderState implements ReplicaRole {
         return members.stream().noneMatch(progress -> progress.isSilentSince(Long.MAX_VALUE));
     }
 
-    void beginRound(long nowMillis) {
-        round = new Message.Round(round.number() + 1, nowMillis);
+    boolean isHeard(MemberProgress progress) {
+        return !progress.isSilentSince(clock.now() - 2 * clock.times().roundTrip() / 3);
+    }
+
+    /** Returns true if the member is responsive and lags by fewer than {@code maxLag} entries. */
+    boolean isReady(Member member, long maxLag) {
+        MemberProgress progress = of(member);
+        return progress != null
+                && !progress.hasLostData
+                && isHeard(progress)
+                && progress.match + maxLag > log.end().index();
+    }
+
+    void beginRound() {
+        round = new Message.Round(round.number() + 1, clock.now());
         isRoundWanted = false;
     }
 

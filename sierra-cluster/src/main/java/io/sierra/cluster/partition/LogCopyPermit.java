@@ -5,14 +5,12 @@ final class LogCopyPermit {
     /** A copy that stalls for this long loses its permit, and waits as long before retrying. */
     private static final long STALL_TIMEOUT_MILLIS = 10_000;
 
-    private static final long NEVER = Long.MIN_VALUE / 2;
-
     private final CopyLimits limits;
     private boolean isHeld;
     private boolean isCounted;
     private long copied;
     private long changedAt;
-    private long nextAt = NEVER;
+    private long nextAt = ReplicaClock.NEVER;
 
     LogCopyPermit(CopyLimits limits) {
         this.limits = limits;

@@ -1,0 +1,122 @@
+package io.sierra.cluster.partition;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Detects members whose logs lack entries that are committed on this replica (rule A9). */
+final class DivergenceDetector {
+    /** Result of {@link #narrowSearch} once the first differing entry is known. */
+    static final long FOUND = -1;
+
+    private final ReplicaLog log;
+    private final DurableState state;
+    private final Set<Member> divergedMembers = new HashSet<>();
+
+    /** Search for where the leader's log diverges from the committed local log; usually null. */
+    private @Nullable LogDivergenceSearch search;
+
+    DivergenceDetector(ReplicaLog log, DurableState state) {
+        this.log = log;
+        this.state = state;
+    }
+
+    /** See {@link PartitionReplica#divergedFrom}. */
+    long divergedFrom() {
+        return search == null ? 0 : search.start();
+    }
+
+    boolean hasDiverged(Member member) {
+        return divergedMembers.contains(member);
+    }
+
+    void onDiverged(Member member) {
+        divergedMembers.add(member);
+    }
+
+    /** Forgets the diverged members, because followers of the same leader have matching logs. */
+    void onLeaderMatched() {
+        divergedMembers.clear();
+    }
+
+    /** Handles entries that do not chain to the local log, although the terms match. */
+    void onBrokenChain() {
+        search = new LogDivergenceSearch(state.promised(), /* index= */ 1);
+    }
+
+    /**
+     * Compares a diverged leader's entries; returns the index after which the leader should send
+     * next, or {@link #FOUND}.
+     */
+    long narrowSearch(Message.Append append) {
+        if (search == null || search.isFound()) {
+            return FOUND;
+        }
+        search.compare(append, log);
+        return search.isFound() ? FOUND : search.next();
+    }
+
+    /** Returns true if a quorum of voters has not diverged, so an election can succeed. */
+    boolean mayHaveMajority(Configuration configuration) {
+        return divergedMembers.isEmpty()
+                || configuration.voters().stream()
+                                .filter(voter -> !divergedMembers.contains(voter))
+                                .count()
+                        >= configuration.majority();
+    }
+
+    /**
+     * Returns true if the leader's log contradicts a locally committed entry. That happens only if
+     * a quorum lost the entry because its disks were restored from old copies.
+     */
+    boolean isDivergent(Message.Append append) {
+        if (search != null && search.isOf(append.term())) {
+            return true;
+        }
+        search = null; // a new leader may have a different log
+        long different = differenceIn(append.previous(), append.entries());
+        if (different > 0) {
+            search = new LogDivergenceSearch(append.term(), different);
+        }
+        return different > 0;
+    }
+
+    /** Returns an index at which the entries contradict the committed local log; 0 if none does. */
+    long differenceIn(LogPoint previous, List<ReplicaLog.Entry> entries) {
+        long settled = settledIndex();
+        long index = previous.index();
+        if (differs(index, previous.term(), settled)) {
+            return index;
+        }
+        for (int i = 0; i < entries.size() && index < settled; i++) {
+            ReplicaLog.Entry entry = entries.get(i);
+            // Logs may diverge inside an expired range, where the hash chain cannot reveal it (X5).
+            index = Math.min(index + entry.span(), settled);
+            if (differs(index, entry.term(), settled)) {
+                return index;
+            }
+        }
+        return 0;
+    }
+
+    /**
+     * Returns the last index that can never be replaced. A run of expired entries was necessarily
+     * committed, even if the commit index is still lower (rule X5).
+     */
+    private long settledIndex() {
+        return Math.max(state.commitIndex(), log.lastGoneIndex());
+    }
+
+    /**
+     * Returns true if the committed entry at {@code index} certainly has a different term. Needs no
+     * disk read, because a new leader's first entry has a higher term than all earlier entries.
+     */
+    private boolean differs(long index, long term, long settled) {
+        if (index > settled || term < 0) {
+            return false;
+        }
+        long known = log.knownTermAt(index);
+        return known < 0 ? term > log.termAt(settled) : term != known;
+    }
+}

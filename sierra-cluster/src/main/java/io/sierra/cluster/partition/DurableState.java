@@ -1,0 +1,188 @@
+package io.sierra.cluster.partition;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+
+/**
+ * The state that a replica keeps on disk: the promised term, the log and the commit index. Numbers
+ * the writes, and defers actions until the preceding writes are durable (rule D1).
+ */
+final class DurableState {
+    /** Result of {@link #store} for entries that do not chain to the preceding local entry. */
+    static final long BROKEN_CHAIN = -1;
+
+    private final ReplicaLog log;
+    private final ReplicaActions actions;
+    private final Deque<AfterSyncAction> waiting = new ArrayDeque<>();
+    private long promised;
+    private long commitIndex;
+
+    /** Number of writes requested so far. */
+    private long writes;
+
+    private long durableWrites;
+    private boolean isDiskFailed;
+
+    /** An action that runs once all writes up to number {@code write} are durable. */
+    private record AfterSyncAction(long write, Runnable action) {}
+
+    DurableState(ReplicaLog log, ReplicaActions actions, long promised, long commitIndex) {
+        this.log = log;
+        this.actions = actions;
+        this.promised = Math.max(promised, log.end().term()); // rule T2a
+        assert commitIndex <= log.end().index()
+                : "the commit index is past the end of the log: " + commitIndex;
+        this.commitIndex = commitIndex;
+    }
+
+    // ---- Promised term and commit index
+
+    long promised() {
+        return promised;
+    }
+
+    void promise(long term) {
+        assert term > promised
+                : "T3: the promised term must increase, not go from " + promised + " to " + term;
+        promised = term;
+        actions.writePromise(term);
+        writes++;
+    }
+
+    long commitIndex() {
+        return commitIndex;
+    }
+
+    void commit(long index) {
+        if (index > commitIndex) {
+            commitIndex = index;
+            log.confirm(index);
+        }
+    }
+
+    /** Returns true if the log's last CONFIG entry is committed. */
+    boolean isConfigurationCommitted() {
+        return commitIndex >= log.configurationIndex();
+    }
+
+    // ---- Log entries
+
+    /** Returns true if the entries after {@code previous} can be read without a long search. */
+    boolean isReadableAfter(long previous) {
+        return log.isTermAtHand(previous) && log.isAtHand(previous + 1);
+    }
+
+    /**
+     * Returns true if the log contains the entry. Up to the commit index, every acceptable leader
+     * has the same entries (rule A3).
+     */
+    boolean contains(LogPoint point) {
+        return point.index() <= commitIndex
+                || (point.index() <= log.end().index()
+                        && log.termAt(point.index()) == point.term());
+    }
+
+    /**
+     * Stores entries from the first conflict on (A4); returns the last index that fitted on disk,
+     * or {@link #BROKEN_CHAIN}.
+     */
+    long store(long previousIndex, List<ReplicaLog.Entry> entries) {
+        long last = log.end().index();
+        long matched = previousIndex;
+        for (int i = 0; i < entries.size(); i++) {
+            ReplicaLog.Entry entry = entries.get(i);
+            long before = matched;
+            long lastOfEntry = before + entry.span();
+            matched = Math.clamp(commitIndex, before, lastOfEntry);
+            while (matched < Math.min(lastOfEntry, last)
+                    && log.termAt(matched + 1) == entry.term()) {
+                matched++;
+            }
+            if (matched < lastOfEntry) {
+                return writeAfter(
+                        matched, dropPrefix(entries.subList(i, entries.size()), matched - before));
+            }
+        }
+        return matched;
+    }
+
+    /** Drops the leading indexes of an expired range, which the local log already has (rule X5). */
+    private static List<ReplicaLog.Entry> dropPrefix(List<ReplicaLog.Entry> entries, long indexes) {
+        if (indexes == 0) {
+            return entries;
+        }
+        List<ReplicaLog.Entry> rest = new ArrayList<>(entries);
+        rest.set(0, entries.getFirst().withoutFirst(indexes));
+        return rest;
+    }
+
+    /** Writes entries after {@code previousIndex}; the result is that of {@link #store}. */
+    private long writeAfter(long previousIndex, List<ReplicaLog.Entry> entries) {
+        assert entries.getFirst().term() <= promised : "A2: entry term exceeds the promised term";
+        assert previousIndex >= log.lastGoneIndex() : "X5: expired entries must not be replaced";
+        int written = log.write(previousIndex + 1, entries);
+        if (written < 0) {
+            return BROKEN_CHAIN;
+        }
+        writes++;
+        return lastIndexOf(previousIndex, entries.subList(0, written));
+    }
+
+    /** Returns the last index that the entries cover; an expired range covers several (rule X5). */
+    static long lastIndexOf(long previousIndex, List<ReplicaLog.Entry> entries) {
+        long index = previousIndex;
+        for (ReplicaLog.Entry entry : entries) {
+            index += entry.span();
+        }
+        return index;
+    }
+
+    // ---- Syncs
+
+    /** Returns the number of the last requested write. */
+    long writes() {
+        return writes;
+    }
+
+    /** Counts a write to the log, for which all later actions must wait. */
+    void onWritten() {
+        writes++;
+    }
+
+    boolean isDurable(long write) {
+        return durableWrites >= write;
+    }
+
+    /** Runs an action as soon as all writes so far are durable (rule D1). */
+    void whenDurable(Runnable action) {
+        if (isDiskFailed) {
+            return;
+        }
+        if (durableWrites >= writes && waiting.isEmpty()) {
+            action.run();
+        } else {
+            waiting.addLast(new AfterSyncAction(writes, action));
+        }
+    }
+
+    /** Runs the actions that waited for the writes up to number {@code write}. */
+    void onSynced(long write) {
+        assert write <= writes : "D1: sync reported for a write that was never issued: " + write;
+        durableWrites = Math.max(durableWrites, write);
+        while (!waiting.isEmpty() && waiting.getFirst().write() <= durableWrites) {
+            waiting.removeFirst().action().run();
+        }
+    }
+
+    boolean isDiskFailed() {
+        return isDiskFailed;
+    }
+
+    /** Drops all waiting and future actions (rule D5). */
+    void onDiskFailed() {
+        isDiskFailed = true;
+        waiting.clear();
+    }
+}

@@ -1,0 +1,251 @@
+package io.sierra.cluster.partition;
+
+import io.sierra.cluster.partition.LeaderState.MemberProgress;
+import java.util.List;
+
+/** Sends a leader's entries and heartbeats to the other members, and tracks their progress. */
+final class LogReplicator {
+    /** Maximum consecutive batches to one member, because reading the log delays other members. */
+    private static final int MESSAGES_AT_ONCE = 3;
+
+    private final Member self;
+    private final ReplicaLog log;
+    private final ReplicaActions actions;
+    private final DurableState state;
+    private final ReplicaClock clock;
+    private final Dormancy dormancy;
+    private final Reconfigurer reconfigurer;
+    private final CopyLimits copyLimits;
+
+    /** Earliest time at which a throttled joining member may be sent more entries. */
+    private long copiesAt = Long.MAX_VALUE;
+
+    /** Whether all members support the longer heartbeat interval of idle leaders. */
+    private boolean mayQuiesce;
+
+    LogReplicator(
+            Member self,
+            ReplicaLog log,
+            ReplicaActions actions,
+            DurableState state,
+            ReplicaClock clock,
+            Dormancy dormancy,
+            Reconfigurer reconfigurer,
+            CopyLimits copyLimits) {
+        this.self = self;
+        this.log = log;
+        this.actions = actions;
+        this.state = state;
+        this.clock = clock;
+        this.dormancy = dormancy;
+        this.reconfigurer = reconfigurer;
+        this.copyLimits = copyLimits;
+    }
+
+    /** Enables the longer idle heartbeat interval (rule K2). */
+    void allowQuiescence(boolean allowed) {
+        mayQuiesce = allowed;
+    }
+
+    // ---- Timers
+
+    /** Returns when the next heartbeat or throttled log copy is due. */
+    long dueAt(LeaderState leading) {
+        return Math.min(copiesAt, nextHeartbeat(leading.checkedAtMillis, leading));
+    }
+
+    void onTick(LeaderState leading) {
+        leading.checkedAtMillis = clock.now();
+        copiesAt = Long.MAX_VALUE;
+    }
+
+    /** Returns the next heartbeat time, aligned across partitions so that messages are batched. */
+    private long nextHeartbeat(long lastMillis, LeaderState leading) {
+        boolean isIdle = mayQuiesce && !hasPendingWork(leading) && !awaitsQuorum(leading);
+        long interval = isIdle ? clock.times().idleHeartbeat() : clock.times().heartbeat();
+        if (isIdle && dormancy.isDueForLeader() && isSettled(leading)) {
+            interval = Dormancy.HEARTBEAT_MILLIS;
+        }
+        return (Math.floorDiv(lastMillis, interval) + 1) * interval;
+    }
+
+    /** Returns true if dormancy is allowed, and the leader has nothing to await or to change. */
+    private boolean isSettled(LeaderState leading) {
+        return dormancy.isAllowed()
+                && !hasPendingWork(leading)
+                && leading.isAnsweredByAll()
+                && reconfigurer.isSettled();
+    }
+
+    /** Returns true while no quorum has responded, so that heartbeats stay frequent (rule S2). */
+    private boolean awaitsQuorum(LeaderState leading) {
+        return !leading.hearsMajority(Long.MAX_VALUE, log.configuration(), self);
+    }
+
+    /** Returns true if an entry is uncommitted, or a member lacks an entry or the commit index. */
+    boolean hasPendingWork(LeaderState leading) {
+        long last = log.end().index();
+        if (state.commitIndex() < last) {
+            return true;
+        }
+        for (MemberProgress progress : leading.members()) {
+            if (!progress.isUpToDate(last, state.commitIndex())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    // ---- Sending
+
+    /** Sends pending entries, commit indexes and heartbeats to the members. */
+    void flush(LeaderState leading) {
+        boolean isWanted = leading.isRoundWanted;
+        boolean isHeartbeat =
+                isWanted || clock.now() >= nextHeartbeat(leading.round.sentAtMillis(), leading);
+        if (isHeartbeat || mayAnyTakeEntries(leading)) {
+            if (!isSettled(leading)) {
+                dormancy.wake();
+            } else if (!isWanted) {
+                dormancy.onIdleRound();
+            }
+            leading.beginRound(); // a round requires ACKs; a commit update alone does not
+        }
+        for (MemberProgress progress : leading.members()) {
+            // While responses are slow, a heartbeat waits for the previous response.
+            if (isWanted
+                    || (isHeartbeat
+                            && !progress.hasMessageInFlightSince(clock.now() - clock.stretch()))
+                    || progress.sentCommitIndex < state.commitIndex()
+                    || mayTakeEntries(leading, progress)) {
+                send(leading, progress);
+            }
+        }
+    }
+
+    private boolean mayAnyTakeEntries(LeaderState leading) {
+        for (MemberProgress progress : leading.members()) {
+            if (mayTakeEntries(leading, progress)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns true if the member can be sent entries now, and not only heartbeats. */
+    private boolean mayTakeEntries(LeaderState leading, MemberProgress progress) {
+        return !awaitsOtherCopies(leading, progress)
+                && progress.next <= log.end().index()
+                && !progress.isWindowFull()
+                && clock.now() >= progress.throttledUntil
+                && leading.isHeard(progress)
+                && state.isReadableAfter(progress.next - 1);
+    }
+
+    /** Returns true if a joining member is ahead of the other log copies of its bucket (M4). */
+    private boolean awaitsOtherCopies(LeaderState leading, MemberProgress progress) {
+        boolean isAhead =
+                isJoining(leading, progress.member)
+                        && copyLimits.mustWait(
+                                progress, log.oldSegmentOf(progress.next), clock.now());
+        copiesAt = isAhead ? Math.min(copiesAt, clock.now()) : copiesAt;
+        return isAhead;
+    }
+
+    private void send(LeaderState leading, MemberProgress progress) {
+        sendOnce(leading, progress);
+        long next = 0;
+        for (int more = 1; more < MESSAGES_AT_ONCE && next < progress.next; more++) {
+            if (!mayTakeEntries(leading, progress)) {
+                return;
+            }
+            next = progress.next;
+            sendOnce(leading, progress);
+        }
+    }
+
+    private void sendOnce(LeaderState leading, MemberProgress progress) {
+        List<ReplicaLog.Entry> entries =
+                mayTakeEntries(leading, progress)
+                        ? log.entriesFrom(progress.next, progress.isProbing)
+                        : List.of();
+        // An APPEND after index 0 matches every log, and commits or acknowledges nothing (A10).
+        long previous =
+                !entries.isEmpty() || log.isTermAtHand(progress.next - 1) ? progress.next - 1 : 0;
+        progress.onRoundSent(leading.round.number(), clock.now());
+        progress.sent(entries);
+        if (!entries.isEmpty() && isJoining(leading, progress.member)) {
+            long bytes = entries.stream().mapToLong(ReplicaLog.Entry::lengthBytes).sum();
+            progress.throttledUntil = copyLimits.sent(clock.now(), bytes);
+            copiesAt =
+                    progress.throttledUntil > clock.now()
+                            ? Math.min(copiesAt, progress.throttledUntil)
+                            : copiesAt;
+        }
+        progress.sentCommitIndex = state.commitIndex();
+        actions.send(
+                progress.member,
+                new Message.Append(
+                        state.promised(),
+                        leading.round,
+                        new LogPoint(log.termAt(previous), previous),
+                        entries,
+                        isReplaced(progress) ? Message.Append.FORGOTTEN : state.commitIndex()));
+    }
+
+    /** Returns true if the member is not yet a voter. The size check is a fast path. */
+    private boolean isJoining(LeaderState leading, Member member) {
+        List<Member> voters = log.configuration().voters();
+        return leading.members().size() >= voters.size() && !voters.contains(member);
+    }
+
+    /** Returns true if the removal of a member that lost data has been committed. */
+    private boolean isReplaced(MemberProgress progress) {
+        return progress.hasLostData
+                && !log.configuration().voters().contains(progress.member)
+                && state.isConfigurationCommitted();
+    }
+
+    // ---- Acknowledgments
+
+    /**
+     * Updates a member's progress from its ACK, and detects data loss (rules A7, A8); returns true
+     * if the member has accepted the entries.
+     */
+    boolean onAck(LeaderState leading, Member from, Message.Ack ack) {
+        MemberProgress progress = leading.of(from);
+        if (progress == null || progress.hasLostData) {
+            return false;
+        }
+        // Ignore ACKs of earlier heartbeat rounds, because they may predate the entries.
+        if (ack.round().number() > progress.matchRound && ack.last() < progress.match) {
+            leading.onLostData(progress);
+            return false;
+        }
+        progress.onEchoed(ack.round(), clock.now());
+        if (ack.ok()) {
+            assert ack.match() <= log.end().index()
+                    : "A5: a follower acknowledged past the end of the log";
+            if (ack.match() > progress.match) {
+                progress.match = ack.match();
+                progress.isProbing &= progress.match < progress.rewindIndex;
+                progress.matchRound = leading.round.number();
+            }
+            progress.received(
+                    clock.now() - ack.round().sentAtMillis() < clock.times().heartbeat() / 2);
+        } else if (ack.round().number() >= progress.rewindRound) {
+            long next = Math.max(ack.match(), progress.match) + 1;
+            if (progress.rewindIndex == next) {
+                // The member's disk may be full.
+                progress.throttledUntil = clock.now() + clock.times().heartbeat();
+            }
+            progress.rewindIndex = next;
+            progress.isProbing = log.oldSegmentOf(next) >= 0;
+            progress.rewindTo(next);
+            leading.beginRound();
+            progress.rewindRound = leading.round.number();
+            send(leading, progress); // resend immediately, not at the next heartbeat (A7)
+        }
+        return ack.ok();
+    }
+}
