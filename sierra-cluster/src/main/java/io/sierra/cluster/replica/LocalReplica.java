@@ -79,7 +79,7 @@ final class LocalReplica implements ReplicaActions {
     /** Number of the last write that is durable. */
     private long syncedWrite;
 
-    /** Whether this replica has input that its {@link ReplicaAgent} has yet to process. */
+    /** Whether this replica has input that {@link BucketReplicas} has yet to process. */
     boolean isDirty;
 
     /** Whether this replica has had input or a due timer since its last periodic check. */

@@ -14,15 +14,10 @@ import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.Mailbox;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.PartitionRemoval;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.internal.BackPressureCounts.Cause;
-import io.sierra.storage.segment.EncodedEntry;
-import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,14 +25,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event loop of a bucket thread in a cluster, which runs the replicas of its buckets. Input
- * from clients and other nodes is processed, written and synced in batches (group commit).
+ * The event loop of a bucket thread in a cluster, which runs its {@link BucketReplicas}. Input from
+ * clients and other nodes is processed, written and synced in batches (group commit).
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 public final class ReplicaAgent implements Runnable {
@@ -54,15 +49,6 @@ public final class ReplicaAgent implements Runnable {
      */
     private static final int TASK_LIMIT = 4_096;
 
-    /** Minimum interval between ticks, which run due timers and retries. */
-    private static final long TICK_MILLIS = 20;
-
-    /** Interval at which all replicas and files are checked, including idle replicas. */
-    private static final long CHECK_MILLIS = 1_000;
-
-    /** Interval at which the durable end is recorded while a bucket is written continuously. */
-    private static final long DURABLE_END_MILLIS = 10_000;
-
     private static final long HUNG_NANOS = TimeUnit.SECONDS.toNanos(8);
 
     /** How long shutdown waits for leadership transfers. */
@@ -70,98 +56,33 @@ public final class ReplicaAgent implements Runnable {
 
     private final Partitioning partitioning;
     private final long maxMessageBytes;
-    private ReplicaContext context;
     private final LongSupplier nanoTime;
-    private final List<OwnedBucket> buckets;
-    private final @Nullable OwnedBucket[] bucketsById;
+    private final List<BucketReplicas> buckets;
+    private final @Nullable BucketReplicas[] bucketsById;
     private final Mailbox mailbox = new Mailbox(MAILBOX_CAPACITY);
     private final AtomicLong messageBytes = new AtomicLong();
 
     /** Counted down when all leadership transfers have completed or timed out. */
     private final CountDownLatch handedOver = new CountDownLatch(1);
 
-    private final Map<Integer, List<Member>> targets = new HashMap<>();
-    private final Map<Integer, LogPoint> floors = new HashMap<>();
     private final AnsweredSinks sinks = new AnsweredSinks();
     private final List<AppendRequest> group = new ArrayList<>();
     private final MessageBatcher outgoing;
     private final AdaptiveTimeouts timeouts;
+    private final AgentClock clock;
+    private final ReplicaFactory factory;
 
     /** Start time of the last loop iteration, used to detect a hung disk. */
     @Published private volatile long lastRoundNanos;
 
-    private int serveFrom = -1;
-
     /** Size of the messages that this iteration has processed. */
     private long batchBytes;
-
-    private boolean isQuiescent;
-    private boolean mayBeDormant;
-    private boolean isFenced;
 
     /** Whether this iteration has synced, and so has already flushed its messages. */
     private boolean hasSynced;
 
-    private Map<Integer, Long> fullNodes = Map.of();
-
-    /** Monotonic time in milliseconds; {@link #nowMillis} is the wall clock for new events. */
-    private long time;
-
-    private long nowMillis;
-
-    /** Time of the last tick, on the clock of {@link #time}. */
-    private long lastTick;
-
-    private long nextTick;
     private long handOverDeadlineNanos;
     private boolean isHandingOver;
-    private long lastCheck;
-
-    /** A bucket and its replicas, which are created once the bucket's indexes are loaded. */
-    private static final class OwnedBucket {
-        final Bucket bucket;
-
-        /** The bucket's replicas, ordered by partition id. */
-        final List<LocalReplica> replicas = new ArrayList<>();
-
-        /** Each replica's next timer deadline, cached so that a tick need not visit them all. */
-        long[] dueAt = {};
-
-        /** Replicas that received input in this iteration. */
-        final List<LocalReplica> dirty = new ArrayList<>();
-
-        /** Whether the bucket was written since the last periodic check. */
-        boolean hasWritten;
-
-        /** When the durable end was last recorded. */
-        long notedAt;
-
-        /** The partitions of the bucket's last removal, with their floors. */
-        Map<Integer, LogPoint> removing = Map.of();
-
-        OwnedBucket(Bucket bucket) {
-            this.bucket = bucket;
-        }
-
-        long nanosUntilDeadlines(long nowNanos) {
-            return replicas.isEmpty()
-                    ? Long.MAX_VALUE
-                    : bucket.deadlines().nanosUntilRound(nowNanos);
-        }
-
-        boolean hasFailed() {
-            return !replicas.isEmpty() && bucket.store().failure() != null;
-        }
-
-        boolean isAnyDirty(Predicate<LocalReplica> condition) {
-            for (LocalReplica replica : dirty) { // hot path: a stream would cost too much
-                if (condition.test(replica)) {
-                    return true;
-                }
-            }
-            return false;
-        }
-    }
 
     /** Creates an agent for buckets that may still be loading; {@code nanoTime} is monotonic. */
     ReplicaAgent(
@@ -170,20 +91,22 @@ public final class ReplicaAgent implements Runnable {
             ReplicaContext context,
             LongSupplier nanoTime) {
         this.partitioning = partitioning;
-        this.context = context;
         this.maxMessageBytes = context.limits().messageBytes();
         this.nanoTime = nanoTime;
         this.outgoing = new MessageBatcher(context.links());
         this.lastRoundNanos = nanoTime.getAsLong();
-        this.nextTick = clockMillis(nanoTime.getAsLong());
-        this.lastTick = nextTick - TICK_MILLIS;
-        this.lastCheck = nextTick - CHECK_MILLIS;
-        this.timeouts = new AdaptiveTimeouts(context.times(), nextTick);
-        this.buckets = buckets.stream().map(OwnedBucket::new).toList();
-        this.bucketsById = new OwnedBucket[partitioning.bucketCount()];
-        for (OwnedBucket owned : this.buckets) {
-            bucketsById[owned.bucket.bucketId()] = owned;
+        this.clock = new AgentClock(nanoTime, context.clock());
+        this.timeouts = new AdaptiveTimeouts(context.times(), clock.read());
+        this.factory = new ReplicaFactory(context, outgoing, sinks::answer, timeouts);
+        this.buckets = buckets.stream().map(this::replicasOf).toList();
+        this.bucketsById = new BucketReplicas[partitioning.bucketCount()];
+        for (BucketReplicas owned : this.buckets) {
+            bucketsById[owned.bucket().bucketId()] = owned;
         }
+    }
+
+    private BucketReplicas replicasOf(Bucket bucket) {
+        return new BucketReplicas(bucket, partitioning, factory, clock, sinks, this::beforeSync);
     }
 
     // ---- Callable from any thread
@@ -196,7 +119,7 @@ public final class ReplicaAgent implements Runnable {
         if (mailbox.offer(request)) {
             return null;
         }
-        Bucket bucket = bucketOf(partitionOf(request)).bucket;
+        Bucket bucket = bucketOf(partitionOf(request)).bucket();
         bucket.backPressure().increment(Cause.WRITER_QUEUE);
         return new Failure.MailboxFull(bucket.bucketId());
     }
@@ -249,34 +172,27 @@ public final class ReplicaAgent implements Runnable {
             messageBytes.addAndGet(-lengthBytes);
             return; // the sender will resend them
         }
-        long arrival = clockMillis(nanoTime.getAsLong());
+        long arrival = clock.read();
         mailbox.execute(() -> {
             messageBytes.addAndGet(-lengthBytes);
             batchBytes += lengthBytes;
-            timeouts.onDelay(time - arrival);
+            timeouts.onDelay(clock.time() - arrival);
             envelopes.forEach(envelope -> onMessage(node, envelope));
         });
     }
 
     private void onMessage(int node, MessageCodec.Envelope envelope) {
-        LocalReplica replica = replicaOf(envelope.partitionId());
-        if (replica != null && envelope.toIncarnation() == context.self().incarnation()) {
-            replica.onMessage(
-                    time, new Member(node, envelope.fromIncarnation()), envelope.message());
-            replica.isActive = true;
-            if (!replica.isQuiet()) {
-                markDirty(replica);
-                OwnedBucket owned = bucketOf(envelope.partitionId());
-                if (owned.bucket.store().replicatedLogs().isBatchLarge()) {
-                    var _ = processBatch(owned);
-                }
-            }
+        BucketReplicas owned = bucketOf(envelope.partitionId());
+        LocalReplica replica = owned.replicaOf(envelope.partitionId());
+        if (replica != null && envelope.toIncarnation() == factory.context().self().incarnation()) {
+            owned.onMessage(
+                    replica, new Member(node, envelope.fromIncarnation()), envelope.message());
         }
     }
 
     /** Handles a node that appears to be down. */
     public void onNodeGone(int node) {
-        mailbox.execute(() -> forEachReplica(replica -> replica.onNodeGone(time, node)));
+        mailbox.execute(() -> forEachReplica(replica -> replica.onNodeGone(clock.time(), node)));
     }
 
     void onLeftOut(int partitionId, long configurationIndex) {
@@ -290,27 +206,9 @@ public final class ReplicaAgent implements Runnable {
 
     void beginIncarnation(Member self) {
         mailbox.execute(() -> {
-            context = context.withSelf(self);
-            for (OwnedBucket owned : buckets) {
-                if (!owned.replicas.isEmpty()) {
-                    reopen(owned);
-                }
-            }
+            factory.setSelf(self);
+            buckets.forEach(BucketReplicas::reopen);
         });
-    }
-
-    private void reopen(OwnedBucket owned) {
-        for (LocalReplica replica : owned.replicas) {
-            replica.onStoppedLeading();
-            context.table().setLeader(replica.partitionId(), null);
-        }
-        owned.dirty.clear();
-        owned.replicas.clear();
-        open(owned, owned.bucket.store());
-        for (LocalReplica replica : owned.replicas) {
-            replica.takeOver(time);
-            markDirty(replica);
-        }
     }
 
     CompletableFuture<Optional<LogReport>> report(int partitionId) {
@@ -323,7 +221,8 @@ public final class ReplicaAgent implements Runnable {
         CompletableFuture<Boolean> isDurable = new CompletableFuture<>();
         mailbox.execute(() -> {
             LocalReplica replica = replicaOf(forced.partitionId());
-            if (replica != null && replica.force(time, forced, () -> isDurable.complete(true))) {
+            if (replica != null
+                    && replica.force(clock.time(), forced, () -> isDurable.complete(true))) {
                 markDirty(replica);
             } else {
                 isDurable.complete(false);
@@ -334,54 +233,33 @@ public final class ReplicaAgent implements Runnable {
 
     void setFloors(Map<Integer, LogPoint> changed) {
         mailbox.execute(() -> {
-            floors.putAll(changed);
-            forEachReplica(this::applyFloor);
+            factory.setFloors(changed);
+            forEachReplica(factory::applyFloor);
         });
-    }
-
-    private void applyFloor(LocalReplica replica) {
-        LogPoint floor = floors.get(replica.partitionId());
-        if (floor != null) {
-            replica.setFloor(floor);
-        }
     }
 
     void removeLogs(int bucketId, Map<Integer, LogPoint> wanted) {
-        mailbox.execute(() -> {
-            OwnedBucket owned = bucketOf(bucketId); // partition n is in bucket n
-            if (!owned.replicas.isEmpty() && owned.bucket.removal() == null) {
-                owned.removing = new HashMap<>(wanted);
-                owned.removing
-                        .entrySet()
-                        .removeIf(log ->
-                                !owned.replicas
-                                        .get(positionOf(log.getKey()))
-                                        .dispose(log.getValue()));
-                if (!owned.removing.isEmpty()) {
-                    owned.bucket.startRemoval(owned.removing.keySet());
-                }
-            }
-        });
+        mailbox.execute(() -> bucketOf(bucketId).removeLogs(wanted)); // partition n is in bucket n
     }
 
     void setFenced(boolean fenced) {
         mailbox.execute(() -> {
-            isFenced = fenced;
-            forEachReplica(replica -> replica.setFenced(time, fenced));
+            factory.setFenced(fenced);
+            forEachReplica(replica -> replica.setFenced(clock.time(), fenced));
         });
     }
 
     void setResting(boolean allowed) {
         mailbox.execute(() -> {
-            isQuiescent = allowed;
+            factory.allowQuiescence(allowed);
             forEachReplica(replica -> replica.setResting(allowed));
         });
     }
 
     void allowDormancy(boolean allowed) {
         mailbox.execute(() -> {
-            mayBeDormant = allowed;
-            forEachReplica(replica -> replica.allowDormancy(time, allowed));
+            factory.allowDormancy(allowed);
+            forEachReplica(replica -> replica.allowDormancy(clock.time(), allowed));
         });
     }
 
@@ -393,14 +271,14 @@ public final class ReplicaAgent implements Runnable {
     void setClusterOverloaded(boolean overloaded) {
         mailbox.execute(() -> {
             timeouts.setClusterOverloaded(overloaded);
-            forEachReplica(replica -> replica.onTimeoutsChanged(time));
+            forEachReplica(replica -> replica.onTimeoutsChanged(clock.time()));
         });
     }
 
     void setFullNodes(Map<Integer, Long> usableBytes) {
         mailbox.execute(() -> {
-            fullNodes = usableBytes;
-            forEachReplica(replica -> replica.setFullNodes(time, usableBytes));
+            factory.setFullNodes(usableBytes);
+            forEachReplica(replica -> replica.setFullNodes(clock.time(), usableBytes));
         });
     }
 
@@ -408,7 +286,7 @@ public final class ReplicaAgent implements Runnable {
     boolean lacksRoom() {
         return buckets.stream()
                 .anyMatch(owned ->
-                        owned.bucket.state() instanceof Bucket.Open(BucketStore store)
+                        owned.bucket().state() instanceof Bucket.Open(BucketStore store)
                                 && store.readOnlyReason() != null);
     }
 
@@ -427,7 +305,7 @@ public final class ReplicaAgent implements Runnable {
     /** Sets the target voters of partitions, by partition id. */
     public void setTargets(Map<Integer, List<Member>> wanted) {
         mailbox.execute(() -> {
-            targets.putAll(wanted);
+            factory.setTargets(wanted);
             wanted.forEach((id, members) -> {
                 LocalReplica replica =
                         bucketsById[partitioning.bucketOf(id)] == null ? null : replicaOf(id);
@@ -442,7 +320,7 @@ public final class ReplicaAgent implements Runnable {
     /** Bootstraps new partitions, which serve clients once they have enough voters. */
     public void bootstrap(int votersNeeded) {
         mailbox.execute(() -> {
-            serveFrom = votersNeeded;
+            factory.setServeFrom(votersNeeded);
             forEachReplica(replica -> replica.bootstrap(votersNeeded));
         });
     }
@@ -471,8 +349,8 @@ public final class ReplicaAgent implements Runnable {
                 SendRound.flush();
             }
             if (work == 0) {
-                long timeout = TimeUnit.MILLISECONDS.toNanos(nextTick) - now;
-                for (OwnedBucket owned : buckets) {
+                long timeout = clock.nanosUntilTick(now);
+                for (BucketReplicas owned : buckets) {
                     timeout = Math.min(timeout, owned.nanosUntilDeadlines(now));
                 }
                 mailbox.await(timeout);
@@ -506,13 +384,8 @@ public final class ReplicaAgent implements Runnable {
 
     private boolean handOver() {
         boolean isLeading = false;
-        for (OwnedBucket owned : buckets) {
-            for (LocalReplica replica : owned.replicas) {
-                if (replica.handOver(time)) {
-                    isLeading = true;
-                    markDirty(replica);
-                }
-            }
+        for (BucketReplicas owned : buckets) {
+            isLeading |= owned.handOver();
         }
         return isLeading;
     }
@@ -527,32 +400,27 @@ public final class ReplicaAgent implements Runnable {
     /** Runs one iteration; returns 0 if there is no work until new input or the next tick. */
     int doWork(long nowNanos) {
         lastRoundNanos = nowNanos;
-        time = clockMillis(nowNanos);
-        nowMillis = context.clock().millis();
+        clock.beginIteration(nowNanos);
         int work = runTasks();
-        for (OwnedBucket owned : buckets) {
-            if (!owned.replicas.isEmpty()
-                    && owned.bucket.deadlines().isRoundDue(nowNanos, mailbox.size() > 0)) {
-                fireDeadlines(owned, nowNanos);
+        for (BucketReplicas owned : buckets) {
+            if (owned.isOpen()
+                    && owned.bucket().deadlines().isRoundDue(nowNanos, mailbox.size() > 0)) {
+                owned.fireDeadlines(nowNanos);
             }
         }
         work += drainMailbox();
-        if (timeouts.update(time)) {
-            forEachReplica(replica -> replica.onTimeoutsChanged(time));
+        if (timeouts.update(clock.time())) {
+            forEachReplica(replica -> replica.onTimeoutsChanged(clock.time()));
         }
-        if (time >= nextTick) {
+        if (clock.isTickDue()) {
             tick();
         }
-        for (OwnedBucket owned : buckets) {
-            search(owned);
-            if (!owned.dirty.isEmpty()) {
-                work += processBatch(owned);
-            }
-            work += isSearching(owned) ? 1 : 0;
+        for (BucketReplicas owned : buckets) {
+            work += owned.doWork();
         }
         outgoing.flush();
         sinks.flush();
-        timeouts.onDelay(clockMillis(nanoTime.getAsLong() - nowNanos));
+        timeouts.onDelay(TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - nowNanos));
         return work;
     }
 
@@ -565,170 +433,18 @@ public final class ReplicaAgent implements Runnable {
         return tasks;
     }
 
-    private void fireDeadlines(OwnedBucket owned, long nowNanos) {
-        BucketStore store = owned.bucket.store();
-        long[] before =
-                owned.replicas.stream()
-                        .mapToLong(replica -> store.lastLogIndex(replica.partitionId()))
-                        .toArray();
-        boolean mayHaveFired =
-                store.fireDeadlines(
-                        nowNanos,
-                        id -> {
-                            LocalReplica replica = owned.replicas.get(positionOf(id));
-                            return replica.mayStage() ? replica.asLeader(nowMillis) : null;
-                        });
-        for (int i = 0; mayHaveFired && i < before.length; i++) {
-            LocalReplica replica = owned.replicas.get(i);
-            if (store.lastLogIndex(replica.partitionId()) > before[i]) {
-                replica.onAppended();
-                markDirty(replica);
-            }
-        }
-    }
-
-    private static boolean isSearching(OwnedBucket owned) {
-        return !owned.replicas.isEmpty() && owned.bucket.store().replicatedLogs().isSearching();
-    }
-
-    /** Continues locating entries that followers need, and wakes the replicas when done. */
-    private void search(OwnedBucket owned) {
-        if (isSearching(owned)) {
-            owned.bucket.store().replicatedLogs().search();
-            if (!isSearching(owned)) {
-                owned.replicas.forEach(this::markDirty);
-            }
-        }
-    }
-
     private void tick() {
-        lastTick = time;
-        nextTick = time + CHECK_MILLIS;
-        boolean isCheckDue = time - lastCheck >= CHECK_MILLIS;
-        if (isCheckDue) {
-            lastCheck = time;
-        }
-        for (OwnedBucket owned : buckets) {
-            if (owned.replicas.isEmpty()) {
-                tickNotLaterThan(time);
-                if (owned.bucket.state() instanceof Bucket.Open(BucketStore store)) {
-                    open(owned, store);
-                }
-            }
-            if (isCheckDue) {
-                checkFiles(owned);
-                advanceRemoval(owned);
-            }
-            tick(owned, isCheckDue || owned.hasFailed());
+        boolean isCheckDue = clock.beginTick();
+        for (BucketReplicas owned : buckets) {
+            owned.tick(isCheckDue);
         }
     }
 
-    private void advanceRemoval(OwnedBucket owned) {
-        PartitionRemoval removal = owned.bucket.removal();
-        if (removal == null) {
-            return;
-        }
-        owned.removing.forEach((id, floor) -> {
-            if (!owned.replicas.get(positionOf(id)).isDisposable(floor)) {
-                removal.abort("partition " + id + " is moving back");
-            }
-        });
-        if (!removal.advance()) {
-            return;
-        }
-        BucketStore store = owned.bucket.store();
-        store.onAppended(this::onAppended);
-        owned.replicas.forEach(replica -> replica.onReopened(store));
-        for (int id : owned.removing.keySet()) {
-            owned.dirty.remove(owned.replicas.set(positionOf(id), newReplica(id, store)));
-            context.table().setLeader(id, null);
-            context.table().setView(id, owned.replicas.get(positionOf(id)).view());
-        }
-    }
-
-    private void checkFiles(OwnedBucket owned) {
-        if (!owned.replicas.isEmpty() && !owned.hasFailed()) {
-            BucketStore store = owned.bucket.store();
-            try {
-                store.runMaintenance();
-                if (!owned.hasWritten || time - owned.notedAt >= DURABLE_END_MILLIS) {
-                    store.noteDurableEnd();
-                    owned.notedAt = time;
-                }
-                if (store.readOnlyReason() != null) {
-                    // A full node receives no appends, so nothing else would notice freed space.
-                    var _ = store.replicatedLogs().hasRoomForEvents();
-                }
-                owned.hasWritten = false;
-            } catch (IOException e) {
-                assert store.failure() != null : e; // the next tick informs the replicas
-            }
-        }
-    }
-
-    private void tick(OwnedBucket owned, boolean isForced) {
-        for (int position = 0; position < owned.dueAt.length; position++) {
-            LocalReplica replica = owned.replicas.get(position);
-            boolean isDue = owned.dueAt[position] <= time;
-            if (!isDue && !(isForced && needsCheck(replica))) {
-                tickNotLaterThan(owned.dueAt[position]);
-                continue;
-            }
-            if (isForced) {
-                replica.checkDisk(time);
-            }
-            replica.onTick(time);
-            context.table().setView(replica.partitionId(), replica.view());
-            markDirty(replica);
-            replica.isActive = isDue || !replica.isQuiet();
-        }
-    }
-
-    private boolean needsCheck(LocalReplica replica) {
-        return !mayBeDormant || replica.isActive || replica.log().failure() != null;
-    }
-
-    private void tickNotLaterThan(long dueAt) {
-        nextTick = Math.min(nextTick, Math.max(dueAt, lastTick + TICK_MILLIS));
-    }
-
-    private void open(OwnedBucket owned, BucketStore store) {
-        for (int id = owned.bucket.bucketId();
-                id < partitioning.partitionCount();
-                id += partitioning.bucketCount()) {
-            LocalReplica replica = newReplica(id, store);
-            if (serveFrom >= 0) {
-                replica.bootstrap(serveFrom);
-            }
-            owned.replicas.add(replica);
-            context.table().setView(id, replica.view());
-        }
-        owned.dueAt = new long[owned.replicas.size()];
-        Arrays.fill(owned.dueAt, time);
-        store.onAppended(this::onAppended);
-    }
-
-    private LocalReplica newReplica(int id, BucketStore store) {
-        LocalReplica replica = context.open(id, store, outgoing, sinks::answer, timeouts, time);
-        replica.setTarget(targets.getOrDefault(id, List.of()));
-        replica.setResting(isQuiescent);
-        if (!timeouts.times().equals(context.times())) {
-            replica.onTimeoutsChanged(time);
-        }
-        if (mayBeDormant) {
-            replica.allowDormancy(time, /* allowed= */ true);
-        }
-        replica.setFenced(time, isFenced);
-        replica.setFullNodes(time, fullNodes);
-        applyFloor(replica);
-        return replica;
-    }
-
-    private void onAppended(EncodedEntry entry) {
-        LocalReplica replica = replicaOf(entry.partitionId());
-        if (replica != null) {
-            replica.log().noteAdded(entry);
-        }
+    /** Sends the messages of a batch before its sync, so that the followers write in parallel. */
+    private void beforeSync() {
+        outgoing.flush();
+        SendRound.flush();
+        hasSynced = true;
     }
 
     /** Stages appends in groups, whose index lookups wait for the disk concurrently. */
@@ -748,14 +464,14 @@ public final class ReplicaAgent implements Runnable {
 
     private void prefetch() {
         for (AppendRequest request : group) {
-            OwnedBucket owned = bucketOf(partitionOf(request));
-            if (!owned.replicas.isEmpty()) {
-                owned.bucket.store().hintAppend(request.partitionKey(), request.events());
+            BucketReplicas owned = bucketOf(partitionOf(request));
+            if (owned.isOpen()) {
+                owned.bucket().store().hintAppend(request.partitionKey(), request.events());
             }
         }
-        for (OwnedBucket owned : buckets) {
-            if (!owned.replicas.isEmpty()) {
-                owned.bucket.store().prefetch();
+        for (BucketReplicas owned : buckets) {
+            if (owned.isOpen()) {
+                owned.bucket().store().prefetch();
             }
         }
     }
@@ -766,131 +482,34 @@ public final class ReplicaAgent implements Runnable {
         if (replica == null) {
             reject(request, new Failure.NoLeader(partitionId));
         } else {
-            replica.append(request, nowMillis);
+            replica.append(request, clock.wallMillis());
             markDirty(replica);
         }
-    }
-
-    /** Replicates, writes, syncs and publishes a bucket's changes; returns 1 if work remains. */
-    private int processBatch(OwnedBucket owned) {
-        BucketStore store = owned.bucket.store();
-        if (owned.hasFailed()) {
-            // Step down immediately, because local readers can no longer see new events.
-            owned.replicas.forEach(replica -> replica.checkDisk(time));
-        }
-        publish(owned, store); // entries committed by ACKs need no disk write
-        owned.dirty.forEach(replica -> replica.flush(time));
-        boolean isUnsynced = owned.isAnyDirty(LocalReplica::isUnsynced);
-        if (isUnsynced && sync(owned, store)) {
-            time = clockMillis(nanoTime.getAsLong());
-            owned.dirty.forEach(replica -> replica.onSynced(time));
-            publish(owned, store);
-            owned.dirty.forEach(replica -> replica.flush(time));
-        }
-        for (LocalReplica replica : owned.dirty) {
-            long dueAt = replica.dueAt();
-            owned.dueAt[positionOf(replica.partitionId())] = dueAt;
-            tickNotLaterThan(dueAt);
-        }
-        boolean isSettled = !isUnsynced || !owned.isAnyDirty(LocalReplica::isUnsynced);
-        if (!isSettled) {
-            tickNotLaterThan(time);
-        } else {
-            owned.dirty.forEach(replica -> replica.isDirty = false);
-            owned.dirty.clear();
-        }
-        boolean isStuck =
-                store.waitsForRoom()
-                        || store.failure() != null
-                        || owned.isAnyDirty(LocalReplica::lacksRoom);
-        return isSettled || isStuck ? 0 : 1;
-    }
-
-    private boolean sync(OwnedBucket owned, BucketStore store) {
-        owned.dirty.forEach(LocalReplica::beforeWrite);
-        if (store.failure() != null) {
-            return false;
-        }
-        outgoing.flush(); // followers write in parallel
-        SendRound.flush();
-        hasSynced = true;
-        owned.hasWritten = true;
-        try {
-            store.write();
-            store.sync();
-        } catch (IOException e) {
-            assert store.failure() != null : e; // replicas learn of it before the next reply
-            return false;
-        }
-        store.drainStaged((_, _) -> {});
-        return !store.waitsForRoom();
-    }
-
-    /** Makes committed events visible, then replies to the requests that waited for them. */
-    private void publish(OwnedBucket owned, BucketStore store) {
-        boolean hasCommitted = false;
-        for (LocalReplica replica : owned.dirty) {
-            hasCommitted |= replica.log().takeCommitted();
-            if (replica.noteLeader()) {
-                context.table().setView(replica.partitionId(), replica.view());
-                context.table().setLeader(replica.partitionId(), replica.leader());
-            }
-        }
-        if (hasCommitted) {
-            store.endBatch();
-        }
-        owned.dirty.forEach(replica -> replica.answer(nowMillis));
-        if (hasCommitted) {
-            context.onBatch().accept(owned.bucket.bucketId());
-        }
-        sinks.flush();
     }
 
     private void reject(AppendRequest request, Failure failure) {
         sinks.answer(request, new AppendResult.Refused(failure));
     }
 
-    private interface ReplicaTask {
-        void run(LocalReplica replica);
-    }
-
-    private void forEachReplica(ReplicaTask task) {
-        for (OwnedBucket owned : buckets) {
-            for (LocalReplica replica : owned.replicas) {
-                task.run(replica);
-                markDirty(replica);
-            }
-        }
+    private void forEachReplica(Consumer<LocalReplica> input) {
+        buckets.forEach(owned -> owned.forEach(input));
     }
 
     private void markDirty(LocalReplica replica) {
-        replica.isActive = true;
-        if (!replica.isDirty) {
-            replica.isDirty = true;
-            bucketOf(replica.partitionId()).dirty.add(replica);
-        }
+        bucketOf(replica.partitionId()).markDirty(replica);
     }
 
     private @Nullable LocalReplica replicaOf(int partitionId) {
-        List<LocalReplica> replicas = bucketOf(partitionId).replicas;
-        return replicas.isEmpty() ? null : replicas.get(positionOf(partitionId));
+        return bucketOf(partitionId).replicaOf(partitionId);
     }
 
-    private int positionOf(int partitionId) {
-        return partitionId / partitioning.bucketCount();
-    }
-
-    private OwnedBucket bucketOf(int partitionId) {
-        OwnedBucket owned = bucketsById[partitioning.bucketOf(partitionId)];
+    private BucketReplicas bucketOf(int partitionId) {
+        BucketReplicas owned = bucketsById[partitioning.bucketOf(partitionId)];
         if (owned == null) {
             throw new IllegalArgumentException(
                     "this replica agent does not own partition " + partitionId);
         }
         return owned;
-    }
-
-    private static long clockMillis(long nanos) {
-        return TimeUnit.NANOSECONDS.toMillis(nanos);
     }
 
     private int partitionOf(AppendRequest request) {

@@ -1,0 +1,111 @@
+package io.sierra.cluster.replica;
+
+import io.sierra.cluster.partition.LogPoint;
+import io.sierra.cluster.partition.Member;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.concurrent.OwnedBy;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Opens the replicas of a bucket thread. Keeps the latest settings of the node, because a replica
+ * may open after they were made.
+ */
+@OwnedBy(OwnedBy.Role.BUCKET)
+final class ReplicaFactory {
+    private final MessageBatcher outgoing;
+    private final AppendResultHandler answers;
+    private final AdaptiveTimeouts timeouts;
+    private final Map<Integer, List<Member>> targets = new HashMap<>();
+    private final Map<Integer, LogPoint> floors = new HashMap<>();
+    private ReplicaContext context;
+    private Map<Integer, Long> fullNodes = Map.of();
+
+    /** Voters that a new partition needs to serve clients; -1 unless this node founds a cluster. */
+    private int serveFrom = -1;
+
+    private boolean isQuiescent;
+    private boolean mayBeDormant;
+    private boolean isFenced;
+
+    ReplicaFactory(
+            ReplicaContext context,
+            MessageBatcher outgoing,
+            AppendResultHandler answers,
+            AdaptiveTimeouts timeouts) {
+        this.context = context;
+        this.outgoing = outgoing;
+        this.answers = answers;
+        this.timeouts = timeouts;
+    }
+
+    LocalReplica open(int id, BucketStore store, long time) {
+        LocalReplica replica = context.open(id, store, outgoing, answers, timeouts, time);
+        replica.setTarget(targets.getOrDefault(id, List.of()));
+        replica.setResting(isQuiescent);
+        if (!timeouts.times().equals(context.times())) {
+            replica.onTimeoutsChanged(time);
+        }
+        if (mayBeDormant) {
+            replica.allowDormancy(time, /* allowed= */ true);
+        }
+        replica.setFenced(time, isFenced);
+        replica.setFullNodes(time, fullNodes);
+        applyFloor(replica);
+        return replica;
+    }
+
+    void applyFloor(LocalReplica replica) {
+        LogPoint floor = floors.get(replica.partitionId());
+        if (floor != null) {
+            replica.setFloor(floor);
+        }
+    }
+
+    void bootstrapIfFounding(LocalReplica replica) {
+        if (serveFrom >= 0) {
+            replica.bootstrap(serveFrom);
+        }
+    }
+
+    ReplicaContext context() {
+        return context;
+    }
+
+    boolean mayBeDormant() {
+        return mayBeDormant;
+    }
+
+    void setSelf(Member self) {
+        context = context.withSelf(self);
+    }
+
+    void setTargets(Map<Integer, List<Member>> changed) {
+        targets.putAll(changed);
+    }
+
+    void setFloors(Map<Integer, LogPoint> changed) {
+        floors.putAll(changed);
+    }
+
+    void setFullNodes(Map<Integer, Long> usableBytes) {
+        fullNodes = usableBytes;
+    }
+
+    void setServeFrom(int votersNeeded) {
+        serveFrom = votersNeeded;
+    }
+
+    void allowQuiescence(boolean allowed) {
+        isQuiescent = allowed;
+    }
+
+    void allowDormancy(boolean allowed) {
+        mayBeDormant = allowed;
+    }
+
+    void setFenced(boolean fenced) {
+        isFenced = fenced;
+    }
+}
