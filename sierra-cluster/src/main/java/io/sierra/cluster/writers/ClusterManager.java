@@ -2,7 +2,6 @@ package io.sierra.cluster.writers;
 
 import io.sierra.cluster.ClusterOptions;
 import io.sierra.cluster.ClusterStatus;
-import io.sierra.cluster.membership.Capability;
 import io.sierra.cluster.membership.ClusterSize;
 import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.FeatureAgreement;
@@ -14,17 +13,13 @@ import io.sierra.cluster.membership.Protocol;
 import io.sierra.cluster.membership.Release;
 import io.sierra.cluster.membership.Resize;
 import io.sierra.cluster.membership.internal.LostDisks;
-import io.sierra.cluster.membership.internal.Topology;
 import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.cluster.membership.internal.TopologyAgreement;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.Terms;
-import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.cluster.remote.KnownPartitions;
 import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.cluster.remote.ReplicaCleaner;
 import io.sierra.cluster.replica.PartitionTable;
-import io.sierra.cluster.replica.PartitionView;
 import io.sierra.cluster.replica.Replicas;
 import io.sierra.cluster.routing.AppendRouter;
 import io.sierra.cluster.transport.PeerTransport;
@@ -38,45 +33,32 @@ import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
- * Manages a node's cluster membership: handles handshakes, founds or joins the cluster, sets the
- * target voters of partitions, and drives the timers of the other components.
+ * Manages a node's cluster membership: founds or joins the cluster, adopts what the nodes agree on,
+ * sets the target voters of partitions, and drives the timers of the other components. {@link
+ * Handshakes} and {@link Admission} handle the individual nodes.
  *
- * <p>One thread owns the membership. Other threads submit tasks to that thread, and read a snapshot
- * through {@link #nodes}.
+ * <p>The {@link ClusterThread} owns the membership. Other threads submit tasks to that thread, and
+ * read a snapshot through {@link #nodes}.
  */
-final class ClusterManager implements TopologyAdmin {
+final class ClusterManager {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterManager.class);
-
-    private static final long REMOVAL_TIMEOUT_SECONDS = 30;
 
     /** How long a moved partition is kept. Tests of former replicas set the property. */
     private final Duration cleanupDelay =
@@ -106,16 +88,10 @@ final class ClusterManager implements TopologyAdmin {
     /** Delay that batches partition metadata for nodes without a replica. */
     private static final long BROADCAST_DELAY_MILLIS = 2;
 
-    /** Limits the cost of visiting all partitions while they change constantly. */
-    private static final long SCAN_PAUSE_NANOS_PER_PARTITION = 700_000;
-
-    private static final long MAX_SCAN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
-
     private final ClusterOptions options;
     private final EventStore store;
     private final Device device;
     private final Partitioning partitioning;
-    private final Hello.Layout layout;
     private final PeerTransport transport;
     private final PartitionTable table;
     private final RemotePartitions remote;
@@ -127,42 +103,25 @@ final class ClusterManager implements TopologyAdmin {
     private final FeatureAgreement features;
     private final ProtocolAgreement protocols;
     private final ReplicaCleaner cleaner;
+    private final PartitionScanner partitions;
+    private final Handshakes handshakes;
+    private final Admission admission;
+    private final MembershipReporter reporter;
+    private final ClusterAdmin admin;
     private final long startedAtNanos = System.nanoTime();
-    private final long startedAtMillis = System.currentTimeMillis();
-    private final ScheduledExecutorService thread =
-            Executors.newSingleThreadScheduledExecutor(
-                    Thread.ofPlatform().name("sierra-cluster").factory());
+    private final ClusterThread thread = new ClusterThread();
 
     /** Whether the store had no events at startup. */
     private final boolean isEmpty;
 
-    /** See {@link FencingRules#of}. */
-    private final boolean isRecovered;
-
-    private @Nullable Fence fence;
-
     /** Whether {@link #broadcastChanges} is scheduled; bucket threads check after each batch. */
     private final AtomicBoolean isBroadcastDue = new AtomicBoolean();
 
-    /** By node index, the incarnation whose messages are accepted; 0 if none. */
-    @Published private final AtomicLongArray admitted = new AtomicLongArray(Terms.MAX_NODES);
-
     @Published private volatile MembershipSnapshot nodes;
 
-    private final Map<Integer, String> refusals = new HashMap<>();
     private final TargetUpdater targets;
     private Map<Integer, Long> fullNodes = Map.of();
     private int ticks;
-
-    /** The {@link KnownPartitions#version} at the last periodic scan. */
-    private long checkedVersion = -1;
-
-    private long checkAfterNanos = startedAtNanos;
-    private boolean isLagging;
-    private List<ClusterStatus.Conflict> diverged = List.of();
-
-    /** Indexes of the nodes that are voters in at least one partition. */
-    private SortedSet<Integer> allVoters = Collections.emptySortedSet();
 
     /** Whether idle leaders may use the longer heartbeat interval. */
     private boolean isQuiescent;
@@ -173,9 +132,6 @@ final class ClusterManager implements TopologyAdmin {
     private long metadataDueNanos = startedAtNanos;
 
     private Consumer<Hello.Layout> onOtherLayout = _ -> {};
-
-    /** The handshake that this node announced last. */
-    private Hello announced;
 
     /** The components that need timer ticks or membership changes. */
     record Components(
@@ -207,7 +163,6 @@ final class ClusterManager implements TopologyAdmin {
         this.store = store;
         this.device = device;
         this.partitioning = store.partitioning();
-        this.layout = layout;
         this.transport = components.transport;
         this.table = components.table;
         this.remote = components.remote;
@@ -238,16 +193,59 @@ final class ClusterManager implements TopologyAdmin {
                         options.patience().dividedBy(2),
                         System::nanoTime);
         this.topology = new TopologyAgreement(membership, device, zone);
-        this.isRecovered = ClusterSize.isStored(device);
+        this.partitions =
+                new PartitionScanner(
+                        options.nodeIndex(),
+                        partitioning.partitionCount(),
+                        table,
+                        known,
+                        components.lags);
+        this.handshakes =
+                new Handshakes(
+                        options,
+                        layout,
+                        isEmpty,
+                        device,
+                        membership,
+                        topology,
+                        replicas,
+                        remote.releases(),
+                        transport);
+        this.admission =
+                new Admission(
+                        membership,
+                        replicas,
+                        /* isRecovered= */ ClusterSize.isStored(device),
+                        this::onAdmissionChanged);
+        this.reporter =
+                new MembershipReporter(
+                        options.nodeIndex(),
+                        membership,
+                        topology,
+                        handshakes,
+                        admission,
+                        components.clocks,
+                        components.lags);
+        this.admin =
+                new ClusterAdmin(
+                        options,
+                        partitioning.partitionCount(),
+                        thread,
+                        membership,
+                        topology,
+                        protocols,
+                        known,
+                        this::nodes,
+                        this::reconcile);
         membership.onLostDisks(LostDisks.read(device));
-        updateFence();
+        admission.updateFence();
         if (identity.clusterId() != null || !isEmpty) {
             features.onStore();
         }
         if (wanted.nodeCount() != options.nodeCount()) {
             logResize(resize);
         }
-        announce();
+        handshakes.announce();
         this.nodes = snapshotNodes();
         known.removed().load(device, identity.clusterId());
         known.assignBy(this::isAssigned);
@@ -267,9 +265,7 @@ final class ClusterManager implements TopologyAdmin {
     }
 
     void startTicks() {
-        var _ =
-                thread.scheduleWithFixedDelay(
-                        this::onTick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+        thread.repeat(this::onTick, TICK_MILLIS);
     }
 
     // ---- Callable from any thread
@@ -283,9 +279,9 @@ final class ClusterManager implements TopologyAdmin {
         return isEmpty && nodes.clusterId() == null;
     }
 
-    /** Returns true if messages from this incarnation of a node are accepted. */
+    /** See {@link Admission#isAdmitted}. */
     boolean isAdmitted(int node, long incarnation) {
-        return admitted.get(node) == incarnation;
+        return admission.isAdmitted(node, incarnation);
     }
 
     /** See {@link FeatureAgreement#refusalOf}. */
@@ -307,19 +303,16 @@ final class ClusterManager implements TopologyAdmin {
                 : new Failure.InvalidArgument(refusal.message());
     }
 
+    List<ClusterStatus.Conflict> conflicts() {
+        return partitions.conflicts();
+    }
+
     int agreedProtocol() {
         return protocols.protocol();
     }
 
     void onProtocolAgreement(byte[] message) {
-        execute(() -> protocols.onMessage(message));
-    }
-
-    List<ClusterStatus.Conflict> conflicts() {
-        return IntStream.range(0, partitioning.partitionCount())
-                .mapToObj(id -> table.viewOf(id).conflict())
-                .filter(Objects::nonNull)
-                .toList();
+        thread.execute(() -> protocols.onMessage(message));
     }
 
     /**
@@ -330,78 +323,24 @@ final class ClusterManager implements TopologyAdmin {
         if (feature.equals(Features.TAKEOVERS)) { // only the leader can detect a takeover
             return features.refusalOf(feature, /* partitionId= */ 0);
         }
-        return call(() -> {
+        return thread.call(() -> {
             features.agree(feature);
             return null;
         });
     }
 
+    TopologyAdmin admin() {
+        return admin;
+    }
+
     void resize(int nodeCount) throws IOException {
-        var _ = call(() -> resizeNow(nodeCount));
-    }
-
-    @Override
-    public Map<Integer, String> zones() {
-        return nodes.zones();
-    }
-
-    @Override
-    public Plan planResize(int nodeCount) throws IOException {
-        return planOf(
-                call(() -> {
-                    checkResize(nodeCount);
-                    return topology.planResize(new Wanted(nodeCount, options.copiesOn(nodeCount)));
-                }));
-    }
-
-    @Override
-    public Plan planRemoval(int node) throws IOException {
-        return planOf(call(() -> topologyWithout(node)));
-    }
-
-    @Override
-    public void remove(int node) throws IOException {
-        Future<Boolean> isRemoved =
-                call(() -> {
-                    topology.apply(topologyWithout(node));
-                    reconcile();
-                    return topology.outcomeOfRemoval(node);
-                });
-        try {
-            if (!isRemoved.get(REMOVAL_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-                throw new IOException(
-                        "node %d was not removed, because of a concurrent change of the cluster: repeat the command"
-                                .formatted(node));
-            }
-        } catch (ExecutionException | TimeoutException e) {
-            throw new IOException(
-                    "the removal of node %d is not confirmed, but may still take effect: check `sierradb cluster status`"
-                            .formatted(node),
-                    e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", e);
-        }
-    }
-
-    @Override
-    public boolean isConfirmed(Capability capability) throws IOException {
-        return call(() -> protocols.includes(capability));
-    }
-
-    private Plan planOf(Topology planned) {
-        Placement placement = Placement.of(partitioning.partitionCount(), planned);
-        return new Plan(
-                planned.steps().getLast(),
-                IntStream.range(0, partitioning.partitionCount())
-                        .mapToObj(placement::replicasOf)
-                        .toList());
+        var _ = thread.call(() -> resizeNow(nodeCount));
     }
 
     /** Rejects the nodes that run on lost disks, and returns once the decision is durable. */
     void reject(LostDisks disks) throws IOException {
         var _ =
-                call(() -> {
+                thread.call(() -> {
                     addLostDisks(disks);
                     return disks;
                 });
@@ -409,7 +348,7 @@ final class ClusterManager implements TopologyAdmin {
 
     /** Adopts the lost disks that another node has announced. */
     void onLostDisks(LostDisks disks) {
-        execute(() -> {
+        thread.execute(() -> {
             try {
                 if (!membership.lostDisks().members().containsAll(disks.members())) {
                     addLostDisks(disks);
@@ -424,11 +363,11 @@ final class ClusterManager implements TopologyAdmin {
     }
 
     void onOtherLayout(Consumer<Hello.Layout> listener) {
-        execute(() -> onOtherLayout = listener);
+        thread.execute(() -> onOtherLayout = listener);
     }
 
     void onHello(int node, long incarnation, byte[] hello) {
-        execute(() -> {
+        thread.execute(() -> {
             try {
                 handleHello(node, incarnation, topology.decode(node, hello));
             } catch (IOException e) {
@@ -438,7 +377,7 @@ final class ClusterManager implements TopologyAdmin {
     }
 
     void onGone(int node, long incarnation) {
-        execute(() -> {
+        thread.execute(() -> {
             membership.onGone(node, incarnation);
             if (!membership.isUp(node)) {
                 LOG.info("node {} left the cluster", node);
@@ -454,53 +393,20 @@ final class ClusterManager implements TopologyAdmin {
 
     /** Schedules a metadata broadcast, so that nodes without a replica learn of new commits. */
     void onCommitted() {
-        if (remote.broadcastsPromptly() && isBroadcastDue.compareAndSet(false, true)) {
-            try {
-                var _ =
-                        thread.schedule(
-                                this::broadcastChanges,
-                                BROADCAST_DELAY_MILLIS,
-                                TimeUnit.MILLISECONDS);
-            } catch (RejectedExecutionException _) {
-                LOG.debug("skipping a metadata broadcast: this node is shutting down");
-            }
+        if (remote.broadcastsPromptly()
+                && isBroadcastDue.compareAndSet(false, true)
+                && !thread.schedule(this::broadcastChanges, BROADCAST_DELAY_MILLIS)) {
+            LOG.debug("skipping a metadata broadcast: this node is shutting down");
         }
     }
 
     /** Handles a leader's report that this node's disk has lost acknowledged data. */
     void onLostData(long incarnation) {
-        execute(() -> beginIncarnationAfter(incarnation));
+        thread.execute(() -> beginIncarnationAfter(incarnation));
     }
 
     void close() {
-        thread.shutdownNow();
-    }
-
-    private void execute(Runnable task) {
-        try {
-            thread.execute(task);
-        } catch (RejectedExecutionException _) {
-            LOG.debug("ignoring metadata from another node: this node is shutting down");
-        }
-    }
-
-    /** Runs a task on the thread that owns the membership, and returns its result. */
-    private <T extends @Nullable Object> T call(Callable<T> task) throws IOException {
-        try {
-            return thread.submit(task).get();
-        } catch (ExecutionException e) {
-            switch (e.getCause()) {
-                case IOException cause -> throw new IOException(cause.getMessage(), cause);
-                case IllegalArgumentException cause ->
-                        throw new IllegalArgumentException(cause.getMessage(), cause);
-                case null, default -> throw new IllegalStateException(e);
-            }
-        } catch (RejectedExecutionException e) {
-            throw new IOException("the server is shutting down", e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", e);
-        }
+        thread.close();
     }
 
     // ---- Ticks
@@ -516,7 +422,8 @@ final class ClusterManager implements TopologyAdmin {
             if (ticks % TICKS_PER_REVIEW == 0) {
                 known.review(now);
                 known.removed().save(device, nodes.clusterId());
-                if (fence == null && nodes.protocol() >= ReplicaCleaner.FIRST_PROTOCOL) {
+                if (admission.fence() == null
+                        && nodes.protocol() >= ReplicaCleaner.FIRST_PROTOCOL) {
                     cleaner.review(now, membership.identity(), nodes.placement());
                 }
             }
@@ -536,7 +443,7 @@ final class ClusterManager implements TopologyAdmin {
                 if (!components.health.allowsDormancy()) {
                     targets.invalidate();
                 }
-                announce();
+                handshakes.announce();
             }
         } catch (RuntimeException e) {
             LOG.error("the periodic cluster check failed", e); // rethrowing would cancel the timer
@@ -566,38 +473,20 @@ final class ClusterManager implements TopologyAdmin {
     private void checkCluster(long now) {
         components.health.onTick(
                 now,
-                allVoters,
+                partitions.voters(),
                 components.availability.hearsAllLeaders()
                         && !replicas.isAnyStalled(NodeHealthMonitor.STALL_TIMEOUT),
                 replicas.isOverloaded());
 
-        long version = known.version();
-        boolean isSteady = (version == checkedVersion && !isLagging) || now - checkAfterNanos < 0;
-        if (!isSteady) {
-            checkedVersion = version;
-            checkAfterNanos =
-                    now
-                            + Math.min(
-                                    partitioning.partitionCount() * SCAN_PAUSE_NANOS_PER_PARTITION,
-                                    MAX_SCAN_PAUSE_NANOS);
-            scanPartitions();
-        }
-
+        boolean isSteady = !partitions.scanIfChanged(now);
         reconcileMembership();
         targets.update();
         components.availability.onTick(now, nodes, isSteady);
 
         // Diverged partitions are read remotely, so polling is the only way to see new events.
-        diverged.forEach(found -> components.readIndex.find(found.partition(), (_, _) -> {}));
-    }
-
-    /** Updates what the membership derives from the partitions. */
-    private void scanPartitions() {
-        allVoters = known.allVoters();
-        diverged = conflicts();
-        long lag = ownLag();
-        components.lags.set(options.nodeIndex(), lag);
-        isLagging = lag != 0; // includes an unknown lag
+        partitions
+                .diverged()
+                .forEach(found -> components.readIndex.find(found.partition(), (_, _) -> {}));
     }
 
     private boolean isStalled(int partitionId) {
@@ -621,70 +510,17 @@ final class ClusterManager implements TopologyAdmin {
         return new Wanted(nodes, options.copiesOn(nodes));
     }
 
-    private void announce() {
-        announced = hello();
-        transport.announce(topology.encode(announced));
-    }
-
-    private Hello hello() {
-        boolean isFull = replicas.lackRoom();
-        Hello.Room room = new Hello.Room(0, 0, isFull);
-        try {
-            room = new Hello.Room(device.usableBytes(), device.totalBytes(), isFull);
-        } catch (IOException e) {
-            LOG.debug("cannot determine the free disk space", e);
-        }
-        Identity identity = membership.identity();
-        return new Hello(
-                identity.incarnation(),
-                identity.clusterId(),
-                isEmpty,
-                layout,
-                membership.wanted(),
-                membership.size(),
-                membership.resize(),
-                startedAtMillis,
-                room,
-                options.address().getHostString() + ":" + options.address().getPort(),
-                options.clientAddress(),
-                options.tlsAddress(),
-                options.version(),
-                membership.protocol(),
-                membership.knowledge());
-    }
-
     private void handleHello(int node, long incarnation, Hello hello) {
         boolean isNew = !membership.isUp(node);
         if (isNew || hello.changesTargets(membership.helloOf(node))) {
             targets.invalidate();
         }
-        boolean isOtherRelease = remote.releases().onHello(node, hello.release());
-        String refusal = membership.onHello(node, incarnation, hello);
-        if (refusal != null) {
-            if (!refusal.equals(refusals.put(node, refusal))) {
-                // Only a warning for an empty node, which may be about to adopt the cluster's
-                // layout.
-                LOG.atLevel(hello.isEmpty() ? Level.WARN : Level.ERROR)
-                        .log(
-                                "node {} at {} cannot take part in the cluster: {}",
-                                node,
-                                hello.address(),
-                                refusal);
-            }
-        } else {
-            refusals.remove(node);
-            if (isNew) {
-                LOG.info("node {} joined the cluster at {}", node, hello.address());
-            }
-            if (isOtherRelease) {
-                logOtherRelease(node, hello.release());
-            }
-        }
-        admit(node);
+        boolean isCompatible = handshakes.onHello(node, incarnation, hello);
+        admission.admit(node);
         remote.onNode(node, membership.isUp(node));
         Wanted wanted = membership.wanted();
         boolean knowsSameResize = hello.resize().equals(membership.resize());
-        if (isNew && refusal == null && knowsSameResize && !hello.wanted().equals(wanted)) {
+        if (isNew && isCompatible && knowsSameResize && !hello.wanted().equals(wanted)) {
             LOG.info(
                     "node {} has {}, but this node has {}: partitions will not be rebalanced until"
                             + " all nodes have the same settings",
@@ -695,20 +531,6 @@ final class ClusterManager implements TopologyAdmin {
         reconcileMembership();
     }
 
-    private void logOtherRelease(int node, Release other) {
-        Release own = announced.release();
-        if (!other.equals(own)) {
-            LOG.info(
-                    "node {} runs version {}, and this node runs {}; {}",
-                    node,
-                    other,
-                    own,
-                    other.protocol() < own.protocol()
-                            ? other.limitsBeside(own)
-                            : own.limitsBeside(other));
-        }
-    }
-
     private final class FeaturePeers implements FeatureAgreement.Peers {
         @Override
         public boolean isHeardSince(int node, long nanos) {
@@ -717,24 +539,19 @@ final class ClusterManager implements TopologyAdmin {
 
         @Override
         public void onKnowledge() {
-            membership.known().forEach(ClusterManager.this::admit);
-            announce();
+            admission.admitAll();
+            handshakes.announce();
         }
     }
 
-    /** Accepts messages of a node only if it belongs to the same cluster. */
-    private void admit(int node) {
-        long incarnation =
-                fence == null && membership.isMember(node) ? membership.incarnationOf(node) : 0;
-        if (admitted.getAndSet(node, incarnation) != incarnation) {
-            targets.invalidate();
-            metadataUntil = ticks + TICKS_AFTER_JOIN;
-        }
+    private void onAdmissionChanged() {
+        targets.invalidate();
+        metadataUntil = ticks + TICKS_AFTER_JOIN;
     }
 
     private void addLostDisks(LostDisks disks) throws IOException {
         membership.onLostDisks(disks);
-        membership.known().forEach(this::admit);
+        admission.admitAll();
         targets.invalidate();
         reconcile();
         membership.lostDisks().write(device);
@@ -760,23 +577,8 @@ final class ClusterManager implements TopologyAdmin {
         }
     }
 
-    private void updateFence() {
-        Fence next = FencingRules.of(membership, isRecovered);
-        if (Objects.equals(next, fence)) {
-            return;
-        }
-        fence = next;
-        replicas.setFenced(next != null);
-        membership.known().forEach(this::admit);
-        if (next == null) {
-            LOG.info("this node is no longer fenced");
-        } else {
-            LOG.error("this node is fenced and does not serve clients: {}", next.reason());
-        }
-    }
-
     private void reconcile() {
-        scanPartitions();
+        partitions.scan();
         reconcileMembership();
         targets.update();
     }
@@ -787,9 +589,9 @@ final class ClusterManager implements TopologyAdmin {
         if (joined != null) {
             changeIdentity(membership.identity().in(joined, /* founding= */ false));
         }
-        updateFence();
+        admission.updateFence();
         announceLostDisks();
-        switch (fence == null ? membership.step() : Membership.Step.NONE) {
+        switch (admission.fence() == null ? membership.step() : Membership.Step.NONE) {
             case NONE -> {}
             case BEGIN_WITH_DATA, BEGIN_EMPTY -> {
                 changeIdentity(membership.identity().in(UUID.randomUUID(), /* founding= */ true));
@@ -803,10 +605,10 @@ final class ClusterManager implements TopologyAdmin {
         adoptLatestResize();
         if (topology.update()) {
             targets.invalidate();
-            announce();
+            handshakes.announce();
         }
         adoptLatestSize();
-        features.look(allVoters);
+        features.look(partitions.voters());
         agreeOnProtocol();
 
         updateFullNodes();
@@ -828,20 +630,22 @@ final class ClusterManager implements TopologyAdmin {
             return;
         }
         Map<Integer, Release> live =
-                new HashMap<>(Map.of(options.nodeIndex(), announced.release()));
+                new HashMap<>(Map.of(options.nodeIndex(), handshakes.own().release()));
         for (int node : membership.known()) {
             Hello hello = membership.helloOf(node);
             if (hello != null && membership.isUp(node) && membership.isMember(node)) {
                 live.put(node, hello.release());
             }
         }
-        Set<Integer> required = new TreeSet<>(allVoters);
+        Set<Integer> required = new TreeSet<>(partitions.voters());
         // Until the voters or the size are known, every configured node may be a voter.
         int count = membership.size().nodeCount();
         membership
                 .topology()
                 .nodesAt(
-                        count == 0 && allVoters.isEmpty() ? membership.wanted().nodeCount() : count)
+                        count == 0 && partitions.voters().isEmpty()
+                                ? membership.wanted().nodeCount()
+                                : count)
                 .forEach(required::add);
         protocols.update(clusterId, live, required);
         if (ticks < metadataUntil || ticks % TICKS_PER_METADATA == 0) {
@@ -854,48 +658,8 @@ final class ClusterManager implements TopologyAdmin {
         }
     }
 
-    private Topology topologyWithout(int node) throws IOException {
-        List<List<Integer>> voters =
-                IntStream.range(0, partitioning.partitionCount())
-                        .mapToObj(
-                                id -> known.viewOf(id).voters().stream().map(Member::node).toList())
-                        .toList();
-        Topology planned =
-                topology.planRemoval(
-                        node,
-                        Math.max(2, options.replicationFactor()),
-                        voters,
-                        id -> known.heardLeaderOf(id) != PartitionTable.NOBODY);
-        for (int other : planned.steps().getLast().zones().keySet()) {
-            if (!protocols.hasConfirmed(other, Topology.FIRST_PROTOCOL)) {
-                throw new IOException(
-                        "cannot remove node %d: node %d has not confirmed that it is upgraded. Start or replace that node"
-                                .formatted(node, other));
-            }
-        }
-        return planned;
-    }
-
-    private void checkResize(int nodeCount) throws IOException {
-        Topology.checkNodeCount(nodeCount);
-
-        if (nodeCount < options.replicationFactor()) {
-            throw new IllegalArgumentException(
-                    "the node count N must not be less than replication.factor, which is %d here"
-                            .formatted(options.replicationFactor()));
-        }
-        if (membership.identity().clusterId() == null) {
-            throw new IOException(
-                    "the cluster has not formed yet: start all of its nodes before you resize it");
-        }
-        if (membership.commonProtocol() < Protocol.WITH_RESIZE) {
-            throw new IOException(
-                    "some nodes run a version that does not support resizing: upgrade them first");
-        }
-    }
-
     private Resize resizeNow(int nodeCount) throws IOException {
-        checkResize(nodeCount);
+        admin.checkResize(nodeCount);
         Resize resize = new Resize(membership.latestResize().number() + 1, nodeCount);
         resize.write(device);
         applyResize(resize);
@@ -925,7 +689,7 @@ final class ClusterManager implements TopologyAdmin {
         membership.onResize(resize, wantedAfter(resize));
         targets.invalidate();
         logResize(resize);
-        announce();
+        handshakes.announce();
     }
 
     private void logResize(Resize resize) {
@@ -940,10 +704,10 @@ final class ClusterManager implements TopologyAdmin {
 
     /** Propagates which disks are full, so that leadership moves to nodes with free space. */
     private void updateFullNodes() {
-        if (announced.room().isFull() != replicas.lackRoom()) {
-            announce();
+        if (handshakes.own().room().isFull() != replicas.lackRoom()) {
+            handshakes.announce();
         }
-        Map<Integer, Long> full = membership.fullNodes(announced.room());
+        Map<Integer, Long> full = membership.fullNodes(handshakes.own().room());
         if (!full.equals(fullNodes)) {
             fullNodes = full;
             replicas.setFullNodes(full);
@@ -970,7 +734,7 @@ final class ClusterManager implements TopologyAdmin {
                 "each partition is now assigned to {} of the nodes {}",
                 size.replicationFactor(),
                 membership.topology().nodesAt(size.nodeCount()));
-        announce();
+        handshakes.announce();
     }
 
     private void changeIdentity(Identity identity) {
@@ -996,8 +760,8 @@ final class ClusterManager implements TopologyAdmin {
         nodes = snapshotNodes();
         targets.invalidate();
         LOG.info("this node belongs to cluster {}", identity.clusterId());
-        membership.known().forEach(this::admit);
-        announce();
+        admission.admitAll();
+        handshakes.announce();
     }
 
     /** Marks the cluster as founded once all partitions are bootstrapped, so none is redone. */
@@ -1044,84 +808,7 @@ final class ClusterManager implements TopologyAdmin {
                 .allMatch(id -> table.viewOf(id).isBegunBy(self));
     }
 
-    // ---- State for other threads
-
     private MembershipSnapshot snapshotNodes() {
-        List<ClusterStatus.Member> members = new ArrayList<>();
-        Map<Integer, String> shownZones = new HashMap<>();
-        for (int node : shownNodes()) {
-            members.add(statusOf(node));
-            shownZones.put(node, topology.zoneOf(node));
-        }
-        ClusterSize size = membership.size();
-        Wanted wanted = membership.wanted();
-        return new MembershipSnapshot(
-                membership.identity().clusterId(),
-                size.isAgreed() ? size.nodeCount() : wanted.nodeCount(),
-                size.isAgreed() ? size.replicationFactor() : wanted.replicationFactor(),
-                membership.commonProtocol(),
-                shownZones,
-                members,
-                allVoters,
-                fence == null ? membership.missing() : List.of(),
-                fence,
-                membership.placement(),
-                members.stream()
-                        .anyMatch(
-                                node -> node.takesPart() && !fullNodes.containsKey(node.index())));
-    }
-
-    /** Returns the nodes to report: the target nodes, plus any extra that are up or vote. */
-    private List<Integer> shownNodes() {
-        TreeSet<Integer> shown = new TreeSet<>(allVoters);
-        shown.add(options.nodeIndex());
-        membership.known().stream().filter(membership::isUp).forEach(shown::add);
-        int count = membership.size().nodeCount();
-        shown.addAll(
-                membership
-                        .topology()
-                        .nodesAt(count == 0 ? membership.wanted().nodeCount() : count));
-        return membership.topology().exists()
-                ? List.copyOf(shown)
-                : IntStream.rangeClosed(0, shown.last()).boxed().toList();
-    }
-
-    private ClusterStatus.Member statusOf(int node) {
-        boolean isSelf = node == options.nodeIndex();
-        Hello hello = isSelf ? announced : membership.helloOf(node);
-        String refusal = isSelf && fence != null ? fence.reason() : membership.refusalOf(node);
-        return hello == null
-                ? ClusterStatus.Member.unseen(node)
-                : new ClusterStatus.Member(
-                        node,
-                        membership.isUp(node),
-                        hello.startedAtMillis(),
-                        hello.address(),
-                        hello.clientAddress(),
-                        hello.tlsAddress(),
-                        hello.version(),
-                        hello.room().usableBytes(),
-                        hello.room().totalBytes(),
-                        membership.topology().excludes(node) ? 0 : hello.wanted().nodeCount(),
-                        hello.wanted().replicationFactor(),
-                        hello.protocol().newest(),
-                        isSelf ? (Long) 0L : components.clocks.aheadMillis(node),
-                        refusal == null || !membership.isUp(node) ? "" : refusal,
-                        components.lags.of(node));
-    }
-
-    /** Returns the total replication lag of the local replicas, in log entries. */
-    private long ownLag() {
-        long lag = 0;
-        for (int id = 0; id < partitioning.partitionCount(); id++) {
-            if (known.isHere(id)) {
-                PartitionView view = known.viewOf(id);
-                if (view.leader() == null) {
-                    return ReplicationLagTracker.UNKNOWN;
-                }
-                lag += view.lag();
-            }
-        }
-        return lag;
+        return reporter.snapshot(partitions.voters(), fullNodes.keySet());
     }
 }

@@ -541,7 +541,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
 
     @Override
     public TopologyAdmin topology() {
-        return manager;
+        return manager.admin();
     }
 
     @Override

@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
  * <p>Each node stores the agreement and sends it to its peers, so the agreement survives restarts,
  * outages and replaced disks. Unlike a store feature, the agreement prevents no downgrade.
  *
- * <p>Confined to the thread that owns the membership, except for {@link #deadlineRefusal} and
- * {@link #protocol}.
+ * <p>Confined to the {@link ClusterThread}, except for {@link #deadlineRefusal} and {@link
+ * #protocol}.
  */
 final class ProtocolAgreement {
     private static final Logger LOG = LoggerFactory.getLogger(ProtocolAgreement.class);

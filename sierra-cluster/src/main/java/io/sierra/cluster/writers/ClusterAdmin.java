@@ -1,0 +1,157 @@
+package io.sierra.cluster.writers;
+
+import io.sierra.cluster.ClusterOptions;
+import io.sierra.cluster.membership.Capability;
+import io.sierra.cluster.membership.ClusterSize.Wanted;
+import io.sierra.cluster.membership.Membership;
+import io.sierra.cluster.membership.Placement;
+import io.sierra.cluster.membership.Protocol;
+import io.sierra.cluster.membership.internal.Topology;
+import io.sierra.cluster.membership.internal.TopologyAdmin;
+import io.sierra.cluster.membership.internal.TopologyAgreement;
+import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.remote.KnownPartitions;
+import io.sierra.cluster.replica.PartitionTable;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/** Validates, plans and starts an operator's changes to the nodes of the cluster. */
+final class ClusterAdmin implements TopologyAdmin {
+    private static final long REMOVAL_TIMEOUT_SECONDS = 30;
+
+    private final ClusterOptions options;
+    private final int partitionCount;
+    private final ClusterThread thread;
+    private final Membership membership;
+    private final TopologyAgreement topology;
+    private final ProtocolAgreement protocols;
+    private final KnownPartitions known;
+    private final Supplier<MembershipSnapshot> nodes;
+    private final Runnable reconcile;
+
+    /** Creates an instance that calls {@code reconcile} on the thread after each change. */
+    ClusterAdmin(
+            ClusterOptions options,
+            int partitionCount,
+            ClusterThread thread,
+            Membership membership,
+            TopologyAgreement topology,
+            ProtocolAgreement protocols,
+            KnownPartitions known,
+            Supplier<MembershipSnapshot> nodes,
+            Runnable reconcile) {
+        this.options = options;
+        this.partitionCount = partitionCount;
+        this.thread = thread;
+        this.membership = membership;
+        this.topology = topology;
+        this.protocols = protocols;
+        this.known = known;
+        this.nodes = nodes;
+        this.reconcile = reconcile;
+    }
+
+    @Override
+    public Map<Integer, String> zones() {
+        return nodes.get().zones();
+    }
+
+    @Override
+    public boolean isConfirmed(Capability capability) throws IOException {
+        return thread.call(() -> protocols.includes(capability));
+    }
+
+    @Override
+    public Plan planResize(int nodeCount) throws IOException {
+        return planOf(
+                thread.call(() -> {
+                    checkResize(nodeCount);
+                    return topology.planResize(new Wanted(nodeCount, options.copiesOn(nodeCount)));
+                }));
+    }
+
+    @Override
+    public Plan planRemoval(int node) throws IOException {
+        return planOf(thread.call(() -> topologyWithout(node)));
+    }
+
+    @Override
+    public void remove(int node) throws IOException {
+        Future<Boolean> isRemoved =
+                thread.call(() -> {
+                    topology.apply(topologyWithout(node));
+                    reconcile.run();
+                    return topology.outcomeOfRemoval(node);
+                });
+        try {
+            if (!isRemoved.get(REMOVAL_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                throw new IOException(
+                        "node %d was not removed, because of a concurrent change of the cluster: repeat the command"
+                                .formatted(node));
+            }
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IOException(
+                    "the removal of node %d is not confirmed, but may still take effect: check `sierradb cluster status`"
+                            .formatted(node),
+                    e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", e);
+        }
+    }
+
+    private Plan planOf(Topology planned) {
+        Placement placement = Placement.of(partitionCount, planned);
+        return new Plan(
+                planned.steps().getLast(),
+                IntStream.range(0, partitionCount).mapToObj(placement::replicasOf).toList());
+    }
+
+    private Topology topologyWithout(int node) throws IOException {
+        List<List<Integer>> voters =
+                IntStream.range(0, partitionCount)
+                        .mapToObj(
+                                id -> known.viewOf(id).voters().stream().map(Member::node).toList())
+                        .toList();
+        Topology planned =
+                topology.planRemoval(
+                        node,
+                        Math.max(2, options.replicationFactor()),
+                        voters,
+                        id -> known.heardLeaderOf(id) != PartitionTable.NOBODY);
+        for (int other : planned.steps().getLast().zones().keySet()) {
+            if (!protocols.hasConfirmed(other, Topology.FIRST_PROTOCOL)) {
+                throw new IOException(
+                        "cannot remove node %d: node %d has not confirmed that it is upgraded. Start or replace that node"
+                                .formatted(node, other));
+            }
+        }
+        return planned;
+    }
+
+    /** Throws if the cluster cannot be resized. Call on the {@link ClusterThread}. */
+    void checkResize(int nodeCount) throws IOException {
+        Topology.checkNodeCount(nodeCount);
+
+        if (nodeCount < options.replicationFactor()) {
+            throw new IllegalArgumentException(
+                    "the node count N must not be less than replication.factor, which is %d here"
+                            .formatted(options.replicationFactor()));
+        }
+        if (membership.identity().clusterId() == null) {
+            throw new IOException(
+                    "the cluster has not formed yet: start all of its nodes before you resize it");
+        }
+        if (membership.commonProtocol() < Protocol.WITH_RESIZE) {
+            throw new IOException(
+                    "some nodes run a version that does not support resizing: upgrade them first");
+        }
+    }
+}
