@@ -52,7 +52,7 @@ public record Identity(
                 PATH,
                 Identity.class,
                 "is corrupt, so this node cannot join the cluster: delete the data directory and"
-                    + " restart the node to replicate the data from the other nodes");
+                        + " restart the node to replicate the data from the other nodes");
     }
 
     /** Persists the identity, which must happen before it is announced to other nodes. */

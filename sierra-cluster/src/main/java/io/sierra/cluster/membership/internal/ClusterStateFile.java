@@ -19,7 +19,7 @@ public final class ClusterStateFile {
                 path,
                 type,
                 "is corrupt: delete the file, and the node will fetch its contents from the other"
-                    + " nodes");
+                        + " nodes");
     }
 
     /**
