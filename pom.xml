@@ -684,6 +684,36 @@
       </build>
     </profile>
     <profile>
+      <!-- Deprecated classes have their own source root, and are part of the module's jar. -->
+      <id>compat-sources</id>
+      <activation>
+        <file>
+          <exists>${basedir}/src/compat/java</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>build-helper-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>compat-sources</id>
+                <goals>
+                  <goal>add-source</goal>
+                </goals>
+                <configuration>
+                  <sources>
+                    <source>src/compat/java</source>
+                  </sources>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- ./mvnw -Pcoverage verify: sierra-api-check, which depends on all modules, writes target/coverage. -->
       <id>coverage</id>
       <build>

@@ -24,6 +24,7 @@ import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.commands.Commands;
 import io.sierra.server.commands.follow.ClientSubscription;
+import io.sierra.server.testing.ModuleSources;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.internal.HeapPlan;
@@ -123,12 +124,10 @@ final class ArchitectureTest {
     /** Reads the sources, because an import that only Javadoc uses is not in the class file. */
     @ArchTest
     static void noClusterSourceImportsLocalNode(JavaClasses classes) throws IOException {
-        try (Stream<Path> files = Files.walk(Path.of("../sierra-cluster/src/main/java"))) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                assertThat(Files.readString(file))
-                        .as(file.toString())
-                        .doesNotContain(LocalNode.class.getName());
-            }
+        for (Path file : ModuleSources.of("sierra-cluster")) {
+            assertThat(Files.readString(file))
+                    .as(file.toString())
+                    .doesNotContain(LocalNode.class.getName());
         }
     }
 
@@ -280,13 +279,9 @@ final class ArchitectureTest {
     /** Counts in the source files, because ArchUnit cannot see synchronized blocks. */
     private static long locksIn(String module) throws IOException {
         long locks = 0;
-        try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                locks +=
-                        LOCK.matcher(COMMENT.matcher(Files.readString(file)).replaceAll(""))
-                                .results()
-                                .count();
-            }
+        for (Path file : ModuleSources.of(module)) {
+            String code = COMMENT.matcher(Files.readString(file)).replaceAll("");
+            locks += LOCK.matcher(code).results().count();
         }
         return locks;
     }

@@ -287,10 +287,11 @@ final class LauncherScriptTest {
                 .contains("=" + project.resolve("sierra-server.jsa").toRealPath());
     }
 
-    @Test
-    void sourceIsNewer_buildsOnce() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"main", "compat"})
+    void sourceIsNewer_buildsOnce(String sourceRoot) throws Exception {
         build();
-        Path source = source("sierra-storage/src/main/java/New.java");
+        Path source = source("sierra-storage/src/" + sourceRoot + "/java/New.java");
         Files.setLastModifiedTime(source, FileTime.from(Instant.now().plusSeconds(-1)));
         Files.setLastModifiedTime(jar, FileTime.from(Instant.now().plusSeconds(-9)));
 

@@ -8,7 +8,9 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.docs.ErrorCatalog.Code;
 import io.sierra.server.docs.ErrorCatalog.Example;
 import io.sierra.server.resp.ErrorReplies;
+import io.sierra.server.testing.ModuleSources;
 import io.sierra.testing.IntegrationTest;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +25,7 @@ import org.junit.jupiter.api.Test;
 /** Generates the error reference, and checks that it lists every error code. */
 @IntegrationTest
 final class ErrorsPageTest {
-    private static final Path SOURCES = Path.of("src/main/java/io/sierra/server");
+    private static final Path CLI_PACKAGE = Path.of("io/sierra/server/cli");
 
     /** Matches a possible error code: an upper-case word at the start of a message literal. */
     private static final Pattern FIRST_WORD = Pattern.compile("(?<!\\+ |\\+ \\()\"-?([A-Z]{3,}) ");
@@ -37,8 +39,8 @@ final class ErrorsPageTest {
     @Test
     void everyCodeOfTheServerIsListed() throws IOException {
         Set<String> codes = new TreeSet<>();
-        try (Stream<Path> files = Files.walk(SOURCES)) {
-            for (Path file : files.filter(ErrorsPageTest::canReply).toList()) {
+        for (Path file : ModuleSources.of("sierra-server")) {
+            if (canReply(file)) {
                 FIRST_WORD
                         .matcher(Files.readString(file))
                         .results()
@@ -56,7 +58,7 @@ final class ErrorsPageTest {
     }
 
     private static boolean canReply(Path file) {
-        return Files.isRegularFile(file) && !file.startsWith(SOURCES.resolve("cli"));
+        return !file.toString().contains(CLI_PACKAGE + File.separator);
     }
 
     @Test

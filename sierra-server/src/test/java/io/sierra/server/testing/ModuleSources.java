@@ -1,0 +1,28 @@
+package io.sierra.server.testing;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Lists the source files of a module's jar, including those of deprecated classes. */
+public final class ModuleSources {
+    private ModuleSources() {}
+
+    public static List<Path> of(String module) throws IOException {
+        List<Path> files = new ArrayList<>(filesIn(Path.of("..", module, "src/main/java")));
+        Path deprecated = Path.of("..", module, "src/compat/java");
+        if (Files.exists(deprecated)) {
+            files.addAll(filesIn(deprecated));
+        }
+        return files;
+    }
+
+    private static List<Path> filesIn(Path root) throws IOException {
+        try (Stream<Path> paths = Files.walk(root)) {
+            return paths.filter(Files::isRegularFile).toList();
+        }
+    }
+}
