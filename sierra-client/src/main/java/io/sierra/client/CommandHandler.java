@@ -7,8 +7,8 @@ import io.sierra.client.internal.aggregate.SnapshotStore;
 import io.sierra.client.internal.aggregate.StreamReplayer;
 import io.sierra.client.internal.aggregate.VersionedState;
 import io.sierra.client.internal.connection.RetryingDispatcher;
-import io.sierra.client.internal.history.Checkpoint;
-import io.sierra.client.internal.history.HistoryCheck;
+import io.sierra.client.internal.history.AnchoredCheckpoint;
+import io.sierra.client.internal.history.DivergenceCheck;
 import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.request.EventIds;
 import io.sierra.client.internal.request.EventLookup;
@@ -54,7 +54,7 @@ public final class CommandHandler<C, S, E> {
     private final TypedEvents<E> events;
     private final ClientContext context;
     private final RetryingDispatcher dispatcher;
-    private final HistoryCheck history;
+    private final DivergenceCheck history;
     private final Decider<C, S, E> decider;
     private final int attempts;
     private final Duration retryWindow;
@@ -123,7 +123,7 @@ public final class CommandHandler<C, S, E> {
         this.context = context;
         this.dispatcher = context.dispatcher();
         this.history =
-                new HistoryCheck(
+                new DivergenceCheck(
                         dispatcher,
                         "a command handler",
                         "Restart the application to discard its cached states");
@@ -418,8 +418,9 @@ public final class CommandHandler<C, S, E> {
             // A stream that was read as empty may have been written and deleted after that read.
             if (version == known.version() + decided.size()
                     || (known.version() < 0 && call.id == null)) {
-                Checkpoint end =
-                        Checkpoint.afterVersion(version, appended.ids().get(decided.size() - 1));
+                AnchoredCheckpoint end =
+                        AnchoredCheckpoint.afterVersion(
+                                version, appended.ids().get(decided.size() - 1));
                 VersionedState<S> next = decision.next().at(version, end);
                 cache(stream, known.version(), next, epoch);
                 return new Outcome<>(

@@ -1,9 +1,9 @@
 package io.sierra.client;
 
-import io.sierra.client.internal.aggregate.EventCursor;
+import io.sierra.client.internal.aggregate.StreamIterator;
 import io.sierra.client.internal.codec.SystemRecords;
 import io.sierra.client.internal.connection.RetryingDispatcher;
-import io.sierra.client.internal.history.Checkpoint;
+import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.ScanFields;
 import io.sierra.client.internal.request.ScanTarget;
@@ -131,7 +131,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         return cursor();
     }
 
-    EventCursor<E> cursor() {
+    StreamIterator<E> cursor() {
         dispatcher.await(whenReadable());
         return new PageCursor();
     }
@@ -149,7 +149,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
             List<StoredEvent> events,
             boolean hasGaps,
             long lastVersion,
-            Checkpoint checkpoint,
+            AnchoredCheckpoint checkpoint,
             long count,
             @Nullable String next) {
         private List<StoredEvent> first(long count) {
@@ -165,10 +165,10 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
                 : fetch(next, page.hasGaps() ? PAGE_EVENTS : remaining);
     }
 
-    private final class PageCursor implements EventCursor<E> {
+    private final class PageCursor implements StreamIterator<E> {
         private Iterator<StoredEvent> page = List.<StoredEvent>of().iterator();
         private long lastVersion = -1;
-        private Checkpoint checkpoint = Checkpoint.START;
+        private AnchoredCheckpoint checkpoint = AnchoredCheckpoint.START;
         private long count;
         private @Nullable CompletableFuture<Page> nextPage =
                 limit == 0 ? null : fetch(first(), limit);
@@ -197,7 +197,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         }
 
         @Override
-        public Checkpoint checkpoint() {
+        public AnchoredCheckpoint checkpoint() {
             return checkpoint;
         }
 
@@ -279,7 +279,10 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         if (next == null && hasMore && last >= 0) {
             next = Long.toString(isBackwards ? last - 1 : last + 1);
         }
-        Checkpoint end = lastId == null ? Checkpoint.START : Checkpoint.afterVersion(last, lastId);
+        AnchoredCheckpoint end =
+                lastId == null
+                        ? AnchoredCheckpoint.START
+                        : AnchoredCheckpoint.afterVersion(last, lastId);
         return new Page(events, hasGaps, last, end, count, hasMore ? next : null);
     }
 

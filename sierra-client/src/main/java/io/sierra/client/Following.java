@@ -1,8 +1,8 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.history.AnchoredPositions;
-import io.sierra.client.internal.history.Checkpoint;
-import io.sierra.client.internal.history.HistoryCheck;
+import io.sierra.client.internal.history.DivergenceCheck;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
@@ -135,9 +135,9 @@ public final class Following<E> {
         if (range != null) {
             int partition = range.partitionIn(client::partitionOf);
             followed = new SubscriptionFilter(null, 0, scope.prefix(), Set.of(partition));
-            Checkpoint checkpoint =
+            AnchoredCheckpoint checkpoint =
                     AnchoredPositions.checkpointsOf(positions.next())
-                            .getOrDefault(partition, Checkpoint.START);
+                            .getOrDefault(partition, AnchoredCheckpoint.START);
             positions = new Positions(new AnchoredPositions(Map.of(partition, checkpoint)));
         }
         String name = "the subscription to " + followed;
@@ -145,7 +145,7 @@ public final class Following<E> {
                 new SubscriptionRunner(
                         name,
                         context,
-                        new HistoryCheck(context.dispatcher(), name, ADVICE),
+                        new DivergenceCheck(context.dispatcher(), name, ADVICE),
                         followed,
                         types.names(),
                         positions,

@@ -1,7 +1,7 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.history.AnchoredPositions;
-import io.sierra.client.internal.history.Checkpoint;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -47,7 +47,7 @@ public record Positions(Map<Integer, Long> next) {
                                     .collect(
                                             Collectors.toMap(
                                                     pair -> Integer.valueOf(pair[0]),
-                                                    pair -> Checkpoint.parse(pair[1])))));
+                                                    pair -> AnchoredCheckpoint.parse(pair[1])))));
         } catch (NumberFormatException | ArrayIndexOutOfBoundsException e) {
             throw new IllegalArgumentException(
                     "invalid positions \"" + text + "\": expected a form like \"0=17 5=3\"");

@@ -3,10 +3,10 @@ package io.sierra.client;
 import io.sierra.client.internal.connection.RetryingDispatcher;
 import io.sierra.client.internal.projection.CheckpointStore;
 import io.sierra.client.internal.projection.DeadLetterQueue;
-import io.sierra.client.internal.projection.EventSelection;
-import io.sierra.client.internal.projection.EventSelectionRegistrar;
 import io.sierra.client.internal.projection.ExpiredEvents;
 import io.sierra.client.internal.projection.FileCheckpointStore;
+import io.sierra.client.internal.projection.HandledEvents;
+import io.sierra.client.internal.projection.HandledEventsRegistrar;
 import io.sierra.client.internal.projection.KeyedExecutor;
 import io.sierra.client.internal.projection.LeasePartitionAssignor;
 import io.sierra.client.internal.projection.PartitionAssignor;
@@ -424,15 +424,15 @@ public final class Processor<E> {
         return new KeyedExecutor(parallel > 0 ? parallel : defaultCount, name);
     }
 
-    private EventSelection selection() {
-        return new EventSelection(prefix, versions);
+    private HandledEvents selection() {
+        return new HandledEvents(prefix, versions);
     }
 
     private Subscription start(CheckpointStore store, ProcessorWorker<E> worker) {
         ProcessorRunner processor =
                 new ProcessorRunner(
                         client.context(),
-                        new EventSelectionRegistrar(
+                        new HandledEventsRegistrar(
                                 client.context(),
                                 store,
                                 name,

@@ -7,12 +7,12 @@ import picocli.CommandLine.Command;
 @Command(
         name = "load",
         subcommands = {
-            AppendCommand.class,
+            AppendThroughputCommand.class,
             BulkLoadCommand.class,
-            SubscribeCommand.class,
+            FollowThroughputCommand.class,
             RedisFillCommand.class,
             RedisScanCommand.class,
-            LatencyCommand.class,
+            AppendLatencyCommand.class,
             StoreSizeFillCommand.class,
             StoreSizeCommand.class,
             YearlyDiskUsageCommand.class,

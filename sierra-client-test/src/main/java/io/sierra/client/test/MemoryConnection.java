@@ -48,12 +48,12 @@ final class MemoryConnection {
     void serve() throws IOException {
         try {
             while (in.read() instanceof RespValue.Array command) {
-                RespWriter reply = new RespWriter();
+                ReplyBuilder reply = new ReplyBuilder();
                 try {
                     answer(new ArgumentParser(command), reply);
                     send(reply);
                 } catch (CommandException e) {
-                    send(new RespWriter().error(String.valueOf(e.getMessage())));
+                    send(new ReplyBuilder().error(String.valueOf(e.getMessage())));
                 }
             }
         } finally {
@@ -62,14 +62,14 @@ final class MemoryConnection {
     }
 
     /** Writes a reply or a push. Thread-safe. */
-    void send(RespWriter reply) throws IOException {
+    void send(ReplyBuilder reply) throws IOException {
         byte[] bytes = reply.toBytes();
         synchronized (out) {
             out.write(bytes);
         }
     }
 
-    private void answer(ArgumentParser words, RespWriter out) throws CommandException {
+    private void answer(ArgumentParser words, ReplyBuilder out) throws CommandException {
         String command = words.next("command").toUpperCase(Locale.ROOT);
         Transaction begun = open;
         if (begun != null && !command.equals("EXEC")) {
@@ -162,7 +162,7 @@ final class MemoryConnection {
     }
 
     /** Stores the events of all queued commands, if the preconditions hold. */
-    private void execute(Transaction transaction, RespWriter out) throws CommandException {
+    private void execute(Transaction transaction, ReplyBuilder out) throws CommandException {
         List<NewEvent> events = new ArrayList<>();
         transaction.appends.forEach(append -> events.addAll(append.events()));
         try {
@@ -201,14 +201,14 @@ final class MemoryConnection {
         }
     }
 
-    private void subscribe(MemorySubscription subscription, RespWriter out) {
+    private void subscribe(MemorySubscription subscription, ReplyBuilder out) {
         subscriptions.put(subscription.id(), subscription);
         out.simple(subscription.id());
         subscription.start();
     }
 
     /** Executes {@code EERASE stream start end [PARTITION_KEY uuid] [EVENT_ID uuid]}. */
-    private void erase(ArgumentParser words, RespWriter out) throws CommandException {
+    private void erase(ArgumentParser words, ReplyBuilder out) throws CommandException {
         String stream = words.next("stream id");
         long first = words.skipIf("-") ? 0 : words.number("first version (- or number)");
         long last = words.skipIf("+") ? Long.MAX_VALUE : words.number("last version (+ or number)");
@@ -216,7 +216,7 @@ final class MemoryConnection {
     }
 
     /** Executes {@code ETRIM stream KEEP n|BEFORE version|ALL [options]}. */
-    private void trim(ArgumentParser words, RespWriter out) throws CommandException {
+    private void trim(ArgumentParser words, ReplyBuilder out) throws CommandException {
         String stream = words.next("stream id");
         if (words.skipIf("ALL")) {
             delete(
@@ -255,7 +255,7 @@ final class MemoryConnection {
     }
 
     /** Parses the options shared by erase and trim, runs the deletion, and writes the reply. */
-    private void delete(String stream, ArgumentParser words, RespWriter out, Deletion deletion)
+    private void delete(String stream, ArgumentParser words, ReplyBuilder out, Deletion deletion)
             throws CommandException {
         PartitionKey named = words.skipIf("PARTITION_KEY") ? words.key() : null;
         UUID id = words.skipIf("EVENT_ID") ? words.uuid("event id") : UUID.randomUUID();

@@ -25,7 +25,7 @@ record MemoryEvent(
         byte[] payload,
         @Nullable String formerName) {
     /** Writes the value of each field that the option {@code FIELDS} can select. */
-    static final Map<String, BiConsumer<MemoryEvent, RespWriter>> FIELDS =
+    static final Map<String, BiConsumer<MemoryEvent, ReplyBuilder>> FIELDS =
             Map.ofEntries(
                     Map.entry("event_id", (event, out) -> out.simple(event.id)),
                     Map.entry("partition_key", (event, out) -> out.simple(event.key)),
@@ -78,12 +78,12 @@ record MemoryEvent(
                 && Arrays.equals(metadata, event.metadata());
     }
 
-    void writeTo(RespWriter out) {
+    void writeTo(ReplyBuilder out) {
         writeTo(out, /* previewBytes= */ -1);
     }
 
     /** Writes the event, truncating payload and metadata to {@code previewBytes} unless -1. */
-    void writeTo(RespWriter out, int previewBytes) {
+    void writeTo(ReplyBuilder out, int previewBytes) {
         boolean isWhole = previewBytes < 0;
         out.map((formerName == null ? 11 : 12) + (isWhole ? 0 : 2));
         out.simple("event_id").simple(id);
@@ -107,12 +107,12 @@ record MemoryEvent(
     }
 
     /** Writes the event as an array of the given {@link #FIELDS}. */
-    void writeFields(RespWriter out, List<String> fields) {
+    void writeFields(ReplyBuilder out, List<String> fields) {
         out.array(fields.size());
         fields.forEach(field -> Objects.requireNonNull(FIELDS.get(field)).accept(this, out));
     }
 
-    private void writeUnlessErased(byte[] data, RespWriter out) {
+    private void writeUnlessErased(byte[] data, ReplyBuilder out) {
         if (formerName == null) {
             out.bulk(data);
         } else {
@@ -120,7 +120,7 @@ record MemoryEvent(
         }
     }
 
-    private void writeFormerName(RespWriter out) {
+    private void writeFormerName(ReplyBuilder out) {
         if (formerName == null) {
             out.nothing();
         } else {

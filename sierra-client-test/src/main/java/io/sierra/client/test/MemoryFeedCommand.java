@@ -71,7 +71,7 @@ final class MemoryFeedCommand {
     }
 
     /** Writes one page. Blocks the calling thread, which must not be the store's. */
-    void answer(RespWriter out) throws CommandException {
+    void answer(ReplyBuilder out) throws CommandException {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(blockMillis);
         Future<Void> nextAppend = store.call(this::read);
         while (page.isEmpty() && await(nextAppend, deadline)) {

@@ -36,7 +36,7 @@ final class MemoryReadHandler {
         return stream.get(0).stream();
     }
 
-    void answer(String command, ArgumentParser words, RespWriter out) throws CommandException {
+    void answer(String command, ArgumentParser words, ReplyBuilder out) throws CommandException {
         switch (command) {
             case "EGET" -> {
                 MemoryEvent event = store.find(words.uuid("event id"));
@@ -76,7 +76,7 @@ final class MemoryReadHandler {
     }
 
     /** Executes {@code ESLIFE stream [PARTITION_KEY uuid]}. */
-    private void generation(ArgumentParser words, RespWriter out) throws CommandException {
+    private void generation(ArgumentParser words, ReplyBuilder out) throws CommandException {
         String stream = words.next("stream id");
         PartitionKey named = words.skipIf("PARTITION_KEY") ? words.key() : null;
         words.requireEnd();
@@ -87,7 +87,7 @@ final class MemoryReadHandler {
         out.simple("can_expire").bool(store.canExpire());
     }
 
-    private static void last(long last, RespWriter out) {
+    private static void last(long last, ReplyBuilder out) {
         if (last < 0) {
             out.nothing();
         } else {
@@ -96,7 +96,7 @@ final class MemoryReadHandler {
     }
 
     /** Executes {@code ECOUNT [PREFIX text] [BY NAME|DAY]}. */
-    private void count(ArgumentParser words, RespWriter out) throws CommandException {
+    private void count(ArgumentParser words, ReplyBuilder out) throws CommandException {
         String prefix = "";
         String by = "";
         while (words.hasNext()) {
@@ -138,7 +138,7 @@ final class MemoryReadHandler {
     }
 
     /** Executes {@code ESTREAMS [PREFIX text] [AFTER stream] [COUNT n] [WITH ...]}. */
-    private void list(ArgumentParser words, RespWriter out) throws CommandException {
+    private void list(ArgumentParser words, ReplyBuilder out) throws CommandException {
         String prefix = "";
         byte[] after = {};
         long count = DEFAULT_COUNT;
@@ -208,7 +208,7 @@ final class MemoryReadHandler {
     }
 
     /** Executes {@code XRANGE stream start end [COUNT n]} or {@code XREVRANGE}. */
-    private void entries(ArgumentParser words, boolean isBackwards, RespWriter out)
+    private void entries(ArgumentParser words, boolean isBackwards, ReplyBuilder out)
             throws CommandException {
         List<MemoryEvent> events = new ArrayList<>(entriesOf(words.next("stream id")));
         Bound from = Bound.of(words);

@@ -116,7 +116,7 @@ final class MemoryScanCommand {
     }
 
     /** Scans the log of a stream or partition, and writes one page as the reply. */
-    void answer(MemoryLog events, RespWriter out) {
+    void answer(MemoryLog events, ReplyBuilder out) {
         List<MemoryEvent> page = new ArrayList<>();
         long next = read(events, page);
         out.map(isSelective ? 3 : 2).simple("has_more").bool(next != NO_MORE);

@@ -56,7 +56,8 @@ final class MemorySubscription {
      * @param hasMoved true if any events were read, even if all were filtered out
      * @param nextAppend completes when the next event is stored
      */
-    private record PushBatch(List<RespWriter> pushes, boolean hasMoved, Future<Void> nextAppend) {}
+    private record PushBatch(
+            List<ReplyBuilder> pushes, boolean hasMoved, Future<Void> nextAppend) {}
 
     private MemorySubscription(
             MemoryStore store,
@@ -156,7 +157,7 @@ final class MemorySubscription {
             boolean hasNewEvents = true;
             long lastNanos = System.nanoTime();
             for (PushBatch step = nextStep(); step != null; step = nextStep()) {
-                for (RespWriter push : step.pushes()) {
+                for (ReplyBuilder push : step.pushes()) {
                     client.send(push);
                 }
                 hasNewEvents |= step.hasMoved();
@@ -193,7 +194,7 @@ final class MemorySubscription {
     }
 
     private PushBatch step() {
-        List<RespWriter> pushes = new ArrayList<>();
+        List<ReplyBuilder> pushes = new ArrayList<>();
         boolean hasMoved = false;
         for (int i = 0; i < next.length; i++) {
             for (MemoryEvent event = at(i);
@@ -203,7 +204,7 @@ final class MemorySubscription {
                 hasMoved = true;
                 if (event.stream().startsWith(prefix)
                         && (names.isEmpty() || names.contains(event.name()))) {
-                    RespWriter push = new RespWriter().push(4).bulk("message").simple(id);
+                    ReplyBuilder push = new ReplyBuilder().push(4).bulk("message").simple(id);
                     event.writeTo(push.number(cursor++));
                     pushes.add(push);
                 }
@@ -227,7 +228,7 @@ final class MemorySubscription {
     }
 
     private void sendPositions(String kind) throws IOException {
-        RespWriter push = new RespWriter().push(3).bulk(kind).simple(id).map(next.length);
+        ReplyBuilder push = new ReplyBuilder().push(3).bulk(kind).simple(id).map(next.length);
         for (int i = 0; i < next.length; i++) {
             push.bulk(stream == null ? Integer.toString(partitions[i]) : stream).number(next[i]);
         }

@@ -140,7 +140,7 @@ record ParsedAppendCommand(
         }
     }
 
-    void answer(List<MemoryEvent> stored, RespWriter out) {
+    void answer(List<MemoryEvent> stored, ReplyBuilder out) {
         MemoryEvent first = stored.get(0);
         if (isSingle) {
             out.map(6);

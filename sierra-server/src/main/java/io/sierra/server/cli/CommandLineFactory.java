@@ -28,7 +28,7 @@ final class CommandLineFactory {
     private CommandLineFactory() {}
 
     /** Creates the root command, which starts the server, and its subcommands. */
-    static CommandLine create(Host host, ServerCommand server) {
+    static CommandLine create(Host host, RunServerCommand server) {
         CommandLine commandLine = new CommandLine(new StartCommand(server).spec);
         TransferCommands.create().forEach(commandLine::addSubcommand);
         StoreCommands.create(host).forEach(commandLine::addSubcommand);
@@ -89,9 +89,9 @@ final class CommandLineFactory {
     /** The root command, which starts the server with the flags that picocli has parsed. */
     private static final class StartCommand implements Callable<Integer> {
         final CommandSpec spec = serverSpec(this);
-        private final ServerCommand server;
+        private final RunServerCommand server;
 
-        StartCommand(ServerCommand server) {
+        StartCommand(RunServerCommand server) {
             this.server = server;
         }
 

@@ -9,7 +9,7 @@ final class CommandLineRunner {
     private static final int SUCCESS = 0;
 
     private final Host host;
-    private final ServerCommand server;
+    private final RunServerCommand server;
     private final PrintWriter out;
     private final PrintWriter err;
 
@@ -21,7 +21,7 @@ final class CommandLineRunner {
             PrintWriter out,
             PrintWriter err) {
         this.host = host;
-        this.server = new ServerCommand(host, launcher, stopSignal);
+        this.server = new RunServerCommand(host, launcher, stopSignal);
         this.out = out;
         this.err = err;
     }

@@ -18,7 +18,7 @@ public final class CommandSpecs {
                 _ -> {
                     throw new IllegalStateException("nothing is started here");
                 };
-        return CommandLineFactory.create(host, new ServerCommand(host, none, new StopSignal()))
+        return CommandLineFactory.create(host, new RunServerCommand(host, none, new StopSignal()))
                 .getCommandSpec();
     }
 

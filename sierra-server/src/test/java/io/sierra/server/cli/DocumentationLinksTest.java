@@ -139,7 +139,7 @@ class DocumentationLinksTest {
                                 .results()
                                 .map(MatchResult::group)
                                 .toArray(String[]::new);
-                ServerCommand server = new ServerCommand(host, none, new StopSignal());
+                RunServerCommand server = new RunServerCommand(host, none, new StopSignal());
                 assertThatCode(() -> CommandLineFactory.create(host, server).parseArgs(words))
                         .as("%s: %s", ROOT.relativize(page), command.group())
                         .doesNotThrowAnyException();

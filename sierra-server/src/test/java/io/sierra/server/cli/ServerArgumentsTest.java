@@ -154,7 +154,7 @@ final class ServerArgumentsTest {
         Host host = new Host(Map.of(), home, home, "Linux", 2);
         CommandLine commandLine =
                 CommandLineFactory.create(
-                        host, new ServerCommand(host, NO_LAUNCHER, new StopSignal()));
+                        host, new RunServerCommand(host, NO_LAUNCHER, new StopSignal()));
         try {
             ParseResult parsed = commandLine.parseArgs(words);
             boolean isStart = !parsed.isUsageHelpRequested() && !parsed.hasSubcommand();

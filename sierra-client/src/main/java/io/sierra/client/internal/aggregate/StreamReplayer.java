@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param covering returns a snapshot at or after the given version, or null
  */
 public record StreamReplayer<S, E>(
-        LongFunction<EventCursor<E>> readFrom,
+        LongFunction<StreamIterator<E>> readFrom,
         RetryingDispatcher dispatcher,
         String stream,
         Supplier<S> initial,
@@ -68,7 +68,7 @@ public record StreamReplayer<S, E>(
         private final VersionedState<S> start;
         private final StreamGeneration generation;
         private final long firstVersion;
-        private final EventCursor<E> pages;
+        private final StreamIterator<E> pages;
 
         /** The generation that the server last reported. */
         private StreamGeneration found;

@@ -1,7 +1,7 @@
 package io.sierra.client.internal.aggregate;
 
 import io.sierra.client.internal.codec.ObjectImage;
-import io.sierra.client.internal.history.Checkpoint;
+import io.sierra.client.internal.history.AnchoredCheckpoint;
 
 /**
  * An aggregate's state at a stream version.
@@ -12,9 +12,14 @@ import io.sierra.client.internal.history.Checkpoint;
  * @param image what the state contained at this version
  */
 public record VersionedState<S>(
-        S state, long version, boolean isEmpty, Checkpoint checkpoint, ObjectImage image) {
+        S state, long version, boolean isEmpty, AnchoredCheckpoint checkpoint, ObjectImage image) {
     public VersionedState(S state, long version) {
-        this(state, version, /* isEmpty= */ version < 0, Checkpoint.START, ObjectImage.of(state));
+        this(
+                state,
+                version,
+                /* isEmpty= */ version < 0,
+                AnchoredCheckpoint.START,
+                ObjectImage.of(state));
     }
 
     /** Returns a state that was derived from this one, with the same version. */
@@ -28,7 +33,7 @@ public record VersionedState<S>(
     }
 
     /** Returns the same state at the end of a stream that has events. */
-    public VersionedState<S> at(long newVersion, Checkpoint end) {
+    public VersionedState<S> at(long newVersion, AnchoredCheckpoint end) {
         return new VersionedState<>(state, newVersion, /* isEmpty= */ false, end, image);
     }
 }

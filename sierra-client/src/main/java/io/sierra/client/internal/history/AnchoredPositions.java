@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * lets the public record {@code Positions} hold anchors without another component.
  */
 public final class AnchoredPositions extends AbstractMap<Integer, Long> {
-    private final Map<Integer, Checkpoint> checkpoints;
+    private final Map<Integer, AnchoredCheckpoint> checkpoints;
     private final Map<Integer, Long> positions;
 
-    public AnchoredPositions(Map<Integer, Checkpoint> checkpoints) {
+    public AnchoredPositions(Map<Integer, AnchoredCheckpoint> checkpoints) {
         Map<Integer, Long> sorted = new TreeMap<>();
         checkpoints.forEach((partition, at) -> sorted.put(partition, at.position()));
         this.checkpoints = Collections.unmodifiableMap(new TreeMap<>(checkpoints));
@@ -23,12 +23,12 @@ public final class AnchoredPositions extends AbstractMap<Integer, Long> {
     }
 
     /** Returns the checkpoints of any map of positions, sorted by partition. */
-    public static Map<Integer, Checkpoint> checkpointsOf(Map<Integer, Long> positions) {
+    public static Map<Integer, AnchoredCheckpoint> checkpointsOf(Map<Integer, Long> positions) {
         if (positions instanceof AnchoredPositions anchored) {
             return anchored.checkpoints;
         }
-        Map<Integer, Checkpoint> checkpoints = new TreeMap<>();
-        positions.forEach((partition, at) -> checkpoints.put(partition, Checkpoint.at(at)));
+        Map<Integer, AnchoredCheckpoint> checkpoints = new TreeMap<>();
+        positions.forEach((partition, at) -> checkpoints.put(partition, AnchoredCheckpoint.at(at)));
         return checkpoints;
     }
 

@@ -16,17 +16,17 @@ public final class PositionVerifier {
     /** The least time for a check, so that a call without a timeout can succeed. */
     private static final long MIN_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final HistoryCheck check;
+    private final DivergenceCheck check;
 
     /** The connection epoch of the last successful check, by partition. */
     private final Map<Integer, Long> verified = new ConcurrentHashMap<>();
 
-    public PositionVerifier(HistoryCheck check) {
+    public PositionVerifier(DivergenceCheck check) {
         this.check = check;
     }
 
     /** Returns false if the store has diverged from the checkpoint or does not reply in time. */
-    public boolean isInStore(int partition, Checkpoint checkpoint, long timeoutNanos) {
+    public boolean isInStore(int partition, AnchoredCheckpoint checkpoint, long timeoutNanos) {
         long epoch = check.dispatcher().connectionEpoch();
         if (verified.getOrDefault(partition, -1L) == epoch) {
             return true;

@@ -1,7 +1,7 @@
 package io.sierra.client.internal.projection;
 
 import io.sierra.client.ParkedEvents;
-import io.sierra.client.internal.history.Checkpoint;
+import io.sierra.client.internal.history.AnchoredCheckpoint;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -61,13 +61,13 @@ record CheckpointProperties(Properties properties) implements CheckpointStore.Op
     }
 
     @Override
-    public @Nullable Checkpoint anchor(int partition) {
+    public @Nullable AnchoredCheckpoint anchor(int partition) {
         String text = properties.getProperty(ANCHOR + partition);
-        return text == null ? null : Checkpoint.parse(text);
+        return text == null ? null : AnchoredCheckpoint.parse(text);
     }
 
     @Override
-    public void setAnchor(int partition, Checkpoint checkpoint) {
+    public void setAnchor(int partition, AnchoredCheckpoint checkpoint) {
         properties.setProperty(ANCHOR + partition, checkpoint.toString());
     }
 

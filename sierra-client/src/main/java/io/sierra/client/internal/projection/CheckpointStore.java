@@ -1,7 +1,7 @@
 package io.sierra.client.internal.projection;
 
 import io.sierra.client.ParkedEvents;
-import io.sierra.client.internal.history.Checkpoint;
+import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.resp.StoredEvent;
 import java.util.List;
 import java.util.Map;
@@ -94,13 +94,13 @@ public interface CheckpointStore {
          * Returns the checkpoint that was last recorded for its anchor, or null. Older clients and
          * operators change positions without updating it.
          */
-        @Nullable Checkpoint anchor(int partition) throws Exception;
+        @Nullable AnchoredCheckpoint anchor(int partition) throws Exception;
 
         /** Makes room for a partition's anchor, which {@link #anchor} then returns as the start. */
         default void createAnchor(int partition) throws Exception {}
 
         /** Records a checkpoint's anchor. The caller must have moved the position. */
-        void setAnchor(int partition, Checkpoint checkpoint) throws Exception;
+        void setAnchor(int partition, AnchoredCheckpoint checkpoint) throws Exception;
 
         /** Returns the text that is stored under a key, or an empty string. */
         String note(String key) throws Exception;

@@ -2,7 +2,7 @@ package io.sierra.client.internal.projection;
 
 import io.sierra.client.Appended;
 import io.sierra.client.ParkedEvents;
-import io.sierra.client.internal.history.Checkpoint;
+import io.sierra.client.internal.history.AnchoredCheckpoint;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.UUID;
@@ -18,7 +18,7 @@ final class EventWait {
 
     private final ProcessorWorker<?> worker;
     private final Appended appended;
-    private Checkpoint checkpoint = Checkpoint.START;
+    private AnchoredCheckpoint checkpoint = AnchoredCheckpoint.START;
 
     /**
      * The sequence of a selected event that the stored checkpoint has yet to pass; -1 if unknown.
@@ -83,7 +83,7 @@ final class EventWait {
     }
 
     /** Returns the checkpoint on which the latest result is based. */
-    Checkpoint checkpoint() {
+    AnchoredCheckpoint checkpoint() {
         return checkpoint;
     }
 }

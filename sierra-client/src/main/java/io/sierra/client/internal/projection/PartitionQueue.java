@@ -2,7 +2,7 @@ package io.sierra.client.internal.projection;
 
 import io.sierra.client.ParkedEvents;
 import io.sierra.client.internal.Published;
-import io.sierra.client.internal.history.Checkpoint;
+import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.subscription.PositionWaitList;
 import io.sierra.client.resp.StoredEvent;
@@ -47,7 +47,7 @@ final class PartitionQueue {
     /** Parked streams that are being retried. */
     final Set<String> retrying = ConcurrentHashMap.newKeySet();
 
-    private final MemoryBudget memory;
+    private final QueueBudget memory;
 
     private final PositionWaitList waits = new PositionWaitList();
 
@@ -75,10 +75,10 @@ final class PartitionQueue {
     private record ReceivedEvents(
             int epoch,
             ConcurrentNavigableMap<Long, StoredEvent> waiting,
-            Checkpoint checkpoint,
+            AnchoredCheckpoint checkpoint,
             @Nullable StoredEvent unsupported,
             long due) {
-        static ReceivedEvents nothing(int epoch, Checkpoint position) {
+        static ReceivedEvents nothing(int epoch, AnchoredCheckpoint position) {
             return new ReceivedEvents(
                     epoch,
                     new ConcurrentSkipListMap<>(),
@@ -91,7 +91,7 @@ final class PartitionQueue {
             return checkpoint.position();
         }
 
-        ReceivedEvents upTo(Checkpoint newEnd, @Nullable StoredEvent newUnsupported) {
+        ReceivedEvents upTo(AnchoredCheckpoint newEnd, @Nullable StoredEvent newUnsupported) {
             return new ReceivedEvents(epoch, waiting, newEnd, newUnsupported, due);
         }
 
@@ -99,7 +99,7 @@ final class PartitionQueue {
             return new ReceivedEvents(
                     epoch,
                     waiting,
-                    Checkpoint.after(event),
+                    AnchoredCheckpoint.after(event),
                     /* unsupported= */ null,
                     event.sequence());
         }
@@ -110,18 +110,21 @@ final class PartitionQueue {
     }
 
     /** The last known stored checkpoint. {@code epoch} counts how often it was rewound. */
-    private record StoredCheckpoint(int epoch, Checkpoint checkpoint) {
+    private record StoredCheckpoint(int epoch, AnchoredCheckpoint checkpoint) {
         long position() {
             return checkpoint.position();
         }
     }
 
-    PartitionQueue(int partition, long stored, SelectionRegistry selections, MemoryBudget memory) {
-        this(partition, Checkpoint.at(stored), selections, memory);
+    PartitionQueue(int partition, long stored, SelectionRegistry selections, QueueBudget memory) {
+        this(partition, AnchoredCheckpoint.at(stored), selections, memory);
     }
 
     PartitionQueue(
-            int partition, Checkpoint stored, SelectionRegistry selections, MemoryBudget memory) {
+            int partition,
+            AnchoredCheckpoint stored,
+            SelectionRegistry selections,
+            QueueBudget memory) {
         this.partition = partition;
         this.selections = selections;
 
@@ -170,17 +173,17 @@ final class PartitionQueue {
         return true;
     }
 
-    private static Checkpoint before(StoredEvent event) {
-        return Checkpoint.after(event).withPosition(event.sequence());
+    private static AnchoredCheckpoint before(StoredEvent event) {
+        return AnchoredCheckpoint.after(event).withPosition(event.sequence());
     }
 
     void skipTo(long sequence) {
-        skipTo(Checkpoint.at(sequence));
+        skipTo(AnchoredCheckpoint.at(sequence));
     }
 
     /** Advances past events that the subscription filtered out, or adopts a later anchor. */
-    void skipTo(Checkpoint checkpoint) {
-        Checkpoint known = received.checkpoint();
+    void skipTo(AnchoredCheckpoint checkpoint) {
+        AnchoredCheckpoint known = received.checkpoint();
         if ((checkpoint.position() > known.position() || checkpoint.anchor() > known.anchor())
                 && isReceiving()) {
             received = received.upTo(known.max(checkpoint), /* newUnsupported= */ null);
@@ -210,7 +213,7 @@ final class PartitionQueue {
         return received.end();
     }
 
-    Checkpoint receivedCheckpoint() {
+    AnchoredCheckpoint receivedCheckpoint() {
         return received.checkpoint();
     }
 
@@ -253,11 +256,11 @@ final class PartitionQueue {
     }
 
     void moveTo(long position) {
-        moveTo(Checkpoint.at(position));
+        moveTo(AnchoredCheckpoint.at(position));
     }
 
     /** Adopts a stored checkpoint, which another instance or an operator may have changed. */
-    void moveTo(Checkpoint checkpoint) {
+    void moveTo(AnchoredCheckpoint checkpoint) {
         long position = checkpoint.position();
         StoredCheckpoint before = stored;
         if (position < before.position()) {
@@ -344,11 +347,11 @@ final class PartitionQueue {
      * they publish the end after it, and publish a new snapshot before they drop unhandled events.
      * So the end is read before the queue, and both snapshots are read after it.
      */
-    Checkpoint handledCheckpoint() {
+    AnchoredCheckpoint handledCheckpoint() {
         ReceivedEvents seen = received;
         Map.Entry<Long, StoredEvent> first = seen.waiting().firstEntry();
         ReceivedEvents after = received;
-        Checkpoint end = (after.end() < seen.end() ? after : seen).checkpoint();
+        AnchoredCheckpoint end = (after.end() < seen.end() ? after : seen).checkpoint();
         StoredCheckpoint now = stored;
         if (first != null && first.getKey() < end.position()) {
             end = before(first.getValue());
@@ -364,7 +367,7 @@ final class PartitionQueue {
     /** Returns true if only a few filtered events have arrived since the stored checkpoint. */
     boolean hasOnlySkipped() {
         ReceivedEvents seen = received;
-        Checkpoint checkpoint = storedCheckpoint();
+        AnchoredCheckpoint checkpoint = storedCheckpoint();
         return seen.due() < checkpoint.position()
                 && seen.end() - checkpoint.position() < MAX_UNSTORED_SKIPS
                 && checkpoint.isAnchored();
@@ -376,10 +379,10 @@ final class PartitionQueue {
             return this;
         }
         PartitionQueue valid = new PartitionQueue(partition, storedCheckpoint(), latest, memory);
-        Checkpoint done = handledCheckpoint();
+        AnchoredCheckpoint done = handledCheckpoint();
         if (received.due() >= stored()) { // otherwise no event would be repeated
             long end = latest.firstAdded(selections, lookup, partition, stored(), done.position());
-            valid.skipTo(end == done.position() ? done : Checkpoint.at(end));
+            valid.skipTo(end == done.position() ? done : AnchoredCheckpoint.at(end));
         }
         return valid;
     }
@@ -409,7 +412,7 @@ final class PartitionQueue {
         return first == null ? null : first.timestampMillis();
     }
 
-    Checkpoint storedCheckpoint() {
+    AnchoredCheckpoint storedCheckpoint() {
         return stored.checkpoint();
     }
 

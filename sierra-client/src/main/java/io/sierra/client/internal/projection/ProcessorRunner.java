@@ -10,8 +10,8 @@ import io.sierra.client.Subscription.Status;
 import io.sierra.client.UnavailableException;
 import io.sierra.client.internal.CauseChain;
 import io.sierra.client.internal.Published;
+import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.history.AnchoredPositions;
-import io.sierra.client.internal.history.Checkpoint;
 import io.sierra.client.internal.history.PositionVerifier;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
@@ -57,14 +57,14 @@ public final class ProcessorRunner extends SubscriptionTask {
     private static final long REGISTER_MILLIS = 5_000;
 
     private final ClientContext context;
-    private final EventSelectionRegistrar registration;
+    private final HandledEventsRegistrar registration;
     private final PartitionAssignor share;
     private final ProcessorWorker<?> worker;
     private final ExpiredEvents expired;
     private final PositionVerifier verifier;
     private final Thread thread;
     private final ProgressMonitor progress;
-    private final MemoryBudget memory = new MemoryBudget();
+    private final QueueBudget memory = new QueueBudget();
     private final CountDownLatch firstAttempt = new CountDownLatch(1);
     private final CountDownLatch closing = new CountDownLatch(1);
 
@@ -156,7 +156,7 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     public ProcessorRunner(
             ClientContext context,
-            EventSelectionRegistrar registration,
+            HandledEventsRegistrar registration,
             PartitionAssignor share,
             ProcessorWorker<?> worker,
             ExpiredEvents expired) {
@@ -477,7 +477,7 @@ public final class ProcessorRunner extends SubscriptionTask {
         isPaused = false;
         detectors.clear();
         unchecked.clear();
-        Map<Integer, Checkpoint> start = new TreeMap<>();
+        Map<Integer, AnchoredCheckpoint> start = new TreeMap<>();
         partitions.forEach((partition, queue) -> {
             var unused = queue.prepareResubscribe();
             start.put(partition, queue.receivedCheckpoint());
@@ -533,7 +533,7 @@ public final class ProcessorRunner extends SubscriptionTask {
     }
 
     /** Advances past events that the subscription filtered out. */
-    private void onPosition(int partition, Checkpoint next) {
+    private void onPosition(int partition, AnchoredCheckpoint next) {
         PartitionQueue queue = partitions.get(partition);
         if (queue != null && !isPaused && maySkipTo(queue, next.position())) {
             queue.skipTo(next);
@@ -634,7 +634,7 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     @Override
     public Positions positions() {
-        Map<Integer, Checkpoint> positions = new TreeMap<>();
+        Map<Integer, AnchoredCheckpoint> positions = new TreeMap<>();
         partitions.forEach(
                 (partition, queue) -> positions.put(partition, queue.handledCheckpoint()));
         positions.values().removeIf(checkpoint -> checkpoint.position() == 0);

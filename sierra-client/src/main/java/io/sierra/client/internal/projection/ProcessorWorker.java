@@ -6,7 +6,7 @@ import io.sierra.client.Recorded;
 import io.sierra.client.UnavailableException;
 import io.sierra.client.internal.CauseChain;
 import io.sierra.client.internal.codec.EventDecoder;
-import io.sierra.client.internal.history.Checkpoint;
+import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.sql.SqlDatabase;
 import io.sierra.client.resp.StoredEvent;
@@ -43,7 +43,7 @@ public abstract class ProcessorWorker<E> {
     final KeyedExecutor executor;
     private final CheckpointStore store;
     private final EventDecoder<E> decoder;
-    private final EventSelection selection;
+    private final HandledEvents selection;
     final EventLookup lookup;
     private final RetryPolicy retries;
     private final AtomicLong retried = new AtomicLong();
@@ -91,7 +91,7 @@ public abstract class ProcessorWorker<E> {
             CheckpointStore store,
             KeyedExecutor executor,
             EventDecoder<E> decoder,
-            EventSelection selection,
+            HandledEvents selection,
             EventLookup lookup,
             RetryPolicy retries) {
         this.store = store;
@@ -184,14 +184,14 @@ public abstract class ProcessorWorker<E> {
 
     /** Opens a queue for each partition at its stored checkpoint. */
     Map<Integer, PartitionQueue> open(
-            Set<Integer> partitions, SelectionRegistry selections, MemoryBudget memory)
+            Set<Integer> partitions, SelectionRegistry selections, QueueBudget memory)
             throws Exception {
         return store.transact(changes -> {
             Map<Integer, PartitionQueue> queues = new TreeMap<>();
-            Map<Integer, Checkpoint> anchors = new TreeMap<>();
+            Map<Integer, AnchoredCheckpoint> anchors = new TreeMap<>();
             for (int partition :
                     partitions) { // first, so that no anchor is newer than its position
-                Checkpoint anchor = changes.anchor(partition);
+                AnchoredCheckpoint anchor = changes.anchor(partition);
                 if (anchor == null) {
                     changes.createAnchor(partition);
                 } else {
@@ -205,7 +205,7 @@ public abstract class ProcessorWorker<E> {
                     changes.begin(partition);
                     position = 0L;
                 }
-                Checkpoint start = checkpointOf(position, anchors.get(partition));
+                AnchoredCheckpoint start = checkpointOf(position, anchors.get(partition));
                 queues.put(partition, new PartitionQueue(partition, start, selections, memory));
             }
             readParked(changes, queues);
@@ -214,28 +214,29 @@ public abstract class ProcessorWorker<E> {
     }
 
     /** Combines a position with its anchor, unless the position was rewound before the anchor. */
-    private static Checkpoint checkpointOf(long position, @Nullable Checkpoint anchor) {
+    private static AnchoredCheckpoint checkpointOf(
+            long position, @Nullable AnchoredCheckpoint anchor) {
         return anchor == null || anchor.position() > position
-                ? Checkpoint.at(position)
+                ? AnchoredCheckpoint.at(position)
                 : anchor.withPosition(position);
     }
 
-    private static Checkpoint readCheckpoint(CheckpointStore.Operations changes, int partition)
-            throws Exception {
-        Checkpoint anchor = changes.anchor(partition);
+    private static AnchoredCheckpoint readCheckpoint(
+            CheckpointStore.Operations changes, int partition) throws Exception {
+        AnchoredCheckpoint anchor = changes.anchor(partition);
         return checkpointOf(changes.positions().getOrDefault(partition, 0L), anchor);
     }
 
     /** Reloads a checkpoint that another instance or an operator has changed. */
     void reopen(PartitionQueue queue) throws Exception {
-        Optional<Checkpoint> position =
+        Optional<AnchoredCheckpoint> position =
                 store.transact(changes -> {
-                    Checkpoint stored = readCheckpoint(changes, queue.partition);
+                    AnchoredCheckpoint stored = readCheckpoint(changes, queue.partition);
                     readParked(changes, Map.of(queue.partition, queue));
                     boolean isDeleted =
                             stored.position() == 0
                                     && !changes.positions().containsKey(queue.partition);
-                    return isDeleted ? Optional.<Checkpoint>empty() : Optional.of(stored);
+                    return isDeleted ? Optional.<AnchoredCheckpoint>empty() : Optional.of(stored);
                 });
         if (position.isPresent() && mayHideExpiry(queue, position.get().position())) {
             queue.close(); // the next tick reads the partition again, and finds the gap
@@ -572,15 +573,15 @@ public abstract class ProcessorWorker<E> {
     /** Stores a checkpoint if another instance has advanced the stored one, but not as far. */
     private void saveOverLower(PartitionQueue queue) throws Exception {
         while (queue.handledPosition() > queue.stored()) {
-            Optional<Checkpoint> advanced =
+            Optional<AnchoredCheckpoint> advanced =
                     store.transact(changes -> {
-                        Checkpoint anchor = changes.anchor(queue.partition);
+                        AnchoredCheckpoint anchor = changes.anchor(queue.partition);
                         long position = changes.positions().getOrDefault(queue.partition, 0L);
                         boolean isRewound =
                                 position <= queue.stored()
                                         || (anchor != null && anchor.position() > position);
                         return isRewound
-                                ? Optional.<Checkpoint>empty()
+                                ? Optional.<AnchoredCheckpoint>empty()
                                 : Optional.of(checkpointOf(position, anchor));
                     });
             if (advanced.isEmpty()) {
@@ -607,11 +608,11 @@ public abstract class ProcessorWorker<E> {
         if (due.isEmpty()) {
             return true;
         }
-        Map<PartitionQueue, Checkpoint> saved =
+        Map<PartitionQueue, AnchoredCheckpoint> saved =
                 store.transact(changes -> {
-                    Map<PartitionQueue, Checkpoint> moved = new HashMap<>();
+                    Map<PartitionQueue, AnchoredCheckpoint> moved = new HashMap<>();
                     for (PartitionQueue queue : due) {
-                        Checkpoint done = queue.handledCheckpoint();
+                        AnchoredCheckpoint done = queue.handledCheckpoint();
                         if (moveUnchecked(queue, queue.stored(), done, changes)) {
                             moved.put(queue, done);
                         }
@@ -625,7 +626,10 @@ public abstract class ProcessorWorker<E> {
 
     /** Compares and sets a checkpoint. The caller must then {@link #requireSameSelections}. */
     static boolean moveUnchecked(
-            PartitionQueue queue, long from, Checkpoint to, CheckpointStore.Operations changes)
+            PartitionQueue queue,
+            long from,
+            AnchoredCheckpoint to,
+            CheckpointStore.Operations changes)
             throws Exception {
         if (!changes.move(queue.partition, from, to.position())) {
             return false;
@@ -657,7 +661,7 @@ public abstract class ProcessorWorker<E> {
     }
 
     /** Reads the stored checkpoint of a partition, which another instance may be handling. */
-    Checkpoint checkpoint(int partition) throws Exception {
+    AnchoredCheckpoint checkpoint(int partition) throws Exception {
         return store.transact(changes -> readCheckpoint(changes, partition));
     }
 

@@ -13,7 +13,7 @@ import java.sql.SQLException;
  * before it commits, and reloads its checkpoints if the revision has changed. No transaction that
  * began before the reset can therefore commit after it.
  */
-public record ProjectionReset(SqlCheckpointStore store, EventSelection selection) {
+public record ProjectionReset(SqlCheckpointStore store, HandledEvents selection) {
     /** The key of the note that identifies the latest reset. */
     static final String NOTE = "reset";
 

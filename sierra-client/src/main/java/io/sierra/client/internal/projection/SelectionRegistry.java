@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * @param revision a random id that is new after each change, so that a reverted change is detected
  */
 public record SelectionRegistry(
-        String revision, List<EventSelection> checked, List<EventSelection> unchecked) {
+        String revision, List<HandledEvents> checked, List<HandledEvents> unchecked) {
     /** The empty registry: before the first start, or after a client that stored no selection. */
     static final SelectionRegistry NONE = new SelectionRegistry("", List.of(), List.of());
 
@@ -27,31 +27,31 @@ public record SelectionRegistry(
     private static final String UNCHECKED = "? ";
 
     private static SelectionRegistry next(
-            Stream<EventSelection> checked, Stream<EventSelection> unchecked) {
+            Stream<HandledEvents> checked, Stream<HandledEvents> unchecked) {
         return new SelectionRegistry(
                 UUID.randomUUID().toString(), checked.toList(), unchecked.toList());
     }
 
     /** Returns true if a checked selection covers {@code release}, so that it may handle events. */
-    boolean allows(EventSelection release) {
+    boolean allows(HandledEvents release) {
         return checked.stream().anyMatch(other -> other.covers(release));
     }
 
     /** Returns true if a checked selection covers {@code release} and selects more. */
-    boolean supersedes(EventSelection release) {
+    boolean supersedes(HandledEvents release) {
         return checked.stream().anyMatch(other -> other.covers(release) && !release.covers(other));
     }
 
-    SelectionRegistry withUnchecked(EventSelection release) {
+    SelectionRegistry withUnchecked(HandledEvents release) {
         return next(checked.stream(), Stream.concat(unchecked.stream(), Stream.of(release)));
     }
 
-    SelectionRegistry withoutUnchecked(EventSelection release) {
+    SelectionRegistry withoutUnchecked(HandledEvents release) {
         return next(checked.stream(), unchecked.stream().filter(other -> !other.equals(release)));
     }
 
     /** Adds a checked selection, replacing the selections that it covers. */
-    SelectionRegistry withChecked(EventSelection release) {
+    SelectionRegistry withChecked(HandledEvents release) {
         return next(
                 Stream.concat(
                         checked.stream().filter(other -> !release.covers(other)),
@@ -60,11 +60,11 @@ public record SelectionRegistry(
     }
 
     /** Returns a new revision that allows {@code release}, for checkpoints that skipped nothing. */
-    SelectionRegistry afterReset(EventSelection release) {
+    SelectionRegistry afterReset(HandledEvents release) {
         return allows(release) ? next(checked.stream(), unchecked.stream()) : withChecked(release);
     }
 
-    private Stream<EventSelection> all() {
+    private Stream<HandledEvents> all() {
         return Stream.concat(checked.stream(), unchecked.stream());
     }
 
@@ -111,7 +111,7 @@ public record SelectionRegistry(
 
     /** Returns the longest prefix that all selected stream ids share. */
     String prefix() {
-        return all().map(EventSelection::prefix).reduce(SelectionRegistry::commonPrefix).orElse("");
+        return all().map(HandledEvents::prefix).reduce(SelectionRegistry::commonPrefix).orElse("");
     }
 
     private static String commonPrefix(String one, String other) {
@@ -136,13 +136,13 @@ public record SelectionRegistry(
         if (lines.isEmpty()) {
             return NONE;
         }
-        List<EventSelection> checked = new ArrayList<>();
-        List<EventSelection> unchecked = new ArrayList<>();
+        List<HandledEvents> checked = new ArrayList<>();
+        List<HandledEvents> unchecked = new ArrayList<>();
         for (String line : lines.subList(1, lines.size())) {
             if (line.startsWith(UNCHECKED)) {
-                unchecked.add(EventSelection.parse(line.substring(UNCHECKED.length())));
+                unchecked.add(HandledEvents.parse(line.substring(UNCHECKED.length())));
             } else {
-                checked.add(EventSelection.parse(line));
+                checked.add(HandledEvents.parse(line));
             }
         }
         return new SelectionRegistry(lines.get(0), checked, unchecked);

@@ -24,7 +24,7 @@ public final class SingleEventWorker<E> extends ProcessorWorker<E> {
             CheckpointStore store,
             KeyedExecutor executor,
             EventDecoder<E> decoder,
-            EventSelection selection,
+            HandledEvents selection,
             EventLookup lookup,
             RetryPolicy retries,
             Handler<E> handler) {

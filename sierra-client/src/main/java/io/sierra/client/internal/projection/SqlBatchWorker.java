@@ -3,7 +3,7 @@ package io.sierra.client.internal.projection;
 import io.sierra.client.ParkedEvents;
 import io.sierra.client.Recorded;
 import io.sierra.client.internal.codec.EventDecoder;
-import io.sierra.client.internal.history.Checkpoint;
+import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
 import io.sierra.client.internal.sql.SqlDatabase;
@@ -63,7 +63,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
             SqlCheckpointStore store,
             KeyedExecutor executor,
             EventDecoder<E> decoder,
-            EventSelection selection,
+            HandledEvents selection,
             EventLookup lookup,
             RetryPolicy retries,
             SqlCheckpointStore.Handler<E> handler,
@@ -224,11 +224,12 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
         }
     }
 
-    private static Map<Integer, Checkpoint> checkpointsAfter(List<StoredEvent> events) {
-        Map<Integer, Checkpoint> checkpoints = new HashMap<>();
+    private static Map<Integer, AnchoredCheckpoint> checkpointsAfter(List<StoredEvent> events) {
+        Map<Integer, AnchoredCheckpoint> checkpoints = new HashMap<>();
         for (int i = events.size() - 1; i >= 0; i--) {
             StoredEvent event = events.get(i);
-            checkpoints.computeIfAbsent(event.partition(), partition -> Checkpoint.after(event));
+            checkpoints.computeIfAbsent(
+                    event.partition(), partition -> AnchoredCheckpoint.after(event));
         }
         return checkpoints;
     }
@@ -248,10 +249,10 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
             Collection<PartitionQueue> queues,
             boolean isExclusive,
             boolean isLocked,
-            SqlCheckpointStore.SqlTransaction<Map<Integer, Checkpoint>> transaction)
+            SqlCheckpointStore.SqlTransaction<Map<Integer, AnchoredCheckpoint>> transaction)
             throws Exception {
         try {
-            Map<Integer, Checkpoint> ends =
+            Map<Integer, AnchoredCheckpoint> ends =
                     store.transact(
                             isolation,
                             limits.computeIfAbsent(key, unused -> store.newLimit()),
@@ -295,16 +296,16 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
         }
     }
 
-    private static Map<Integer, Checkpoint> moveAfter(
-            SqlCheckpointStore.SqlTransaction<Map<Integer, Checkpoint>> transaction,
+    private static Map<Integer, AnchoredCheckpoint> moveAfter(
+            SqlCheckpointStore.SqlTransaction<Map<Integer, AnchoredCheckpoint>> transaction,
             Collection<PartitionQueue> queues,
             SqlCheckpointStore.SqlOperations changes)
             throws Exception {
-        Map<Integer, Checkpoint> ends = transaction.run(changes);
+        Map<Integer, AnchoredCheckpoint> ends = transaction.run(changes);
         // Update the checkpoints last, because a handler statement may have ended the
         // transaction: a failed one does in PostgreSQL, and CREATE TABLE in H2 and MySQL.
         for (PartitionQueue queue : queues) {
-            Checkpoint end = ends.get(queue.partition);
+            AnchoredCheckpoint end = ends.get(queue.partition);
             // After a rewind, the position can match although another instance has parked a stream.
             if (end != null
                     && !(moveUnchecked(queue, queue.stored(), end, changes)

@@ -4,7 +4,7 @@ import io.sierra.client.ParkedEvents;
 import io.sierra.client.Recorded;
 import io.sierra.client.Transaction;
 import io.sierra.client.Transactions;
-import io.sierra.client.internal.history.Checkpoint;
+import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
 import io.sierra.client.internal.sql.SharedPoll;
 import io.sierra.client.internal.sql.SqlDatabase;
@@ -265,7 +265,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
         }
 
         @Override
-        public @Nullable Checkpoint anchor(int partition) throws SQLException {
+        public @Nullable AnchoredCheckpoint anchor(int partition) throws SQLException {
             List<String> rows =
                     SqlDatabase.query(
                             connection,
@@ -275,7 +275,9 @@ public final class SqlCheckpointStore implements CheckpointStore {
             if (rows.isEmpty()) {
                 return null;
             }
-            return rows.get(0).isEmpty() ? Checkpoint.START : Checkpoint.parse(rows.get(0));
+            return rows.get(0).isEmpty()
+                    ? AnchoredCheckpoint.START
+                    : AnchoredCheckpoint.parse(rows.get(0));
         }
 
         @Override
@@ -285,7 +287,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
         }
 
         @Override
-        public void setAnchor(int partition, Checkpoint checkpoint) throws SQLException {
+        public void setAnchor(int partition, AnchoredCheckpoint checkpoint) throws SQLException {
             SqlDatabase.update(
                     connection,
                     "UPDATE sierra_selections SET selection = ? WHERE processor = ?",
@@ -323,7 +325,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
         /** Rewinds all checkpoints to the start. Returns false if they were all there already. */
         boolean rewind() throws SQLException {
             for (int partition : lockPositions().keySet()) {
-                setAnchor(partition, Checkpoint.START);
+                setAnchor(partition, AnchoredCheckpoint.START);
             }
             return SqlDatabase.update(
                             connection,

@@ -1,6 +1,6 @@
 package io.sierra.client.internal.projection;
 
-import io.sierra.client.internal.history.Checkpoint;
+import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.subscription.ClientContext;
 import java.util.HashMap;
 import java.util.Map;
@@ -30,7 +30,7 @@ final class StartPositions {
                 long end = ends.getOrDefault(partition, 0L);
                 changes.begin(partition);
                 var unusedResult = changes.move(partition, 0, end);
-                changes.setAnchor(partition, Checkpoint.at(end));
+                changes.setAnchor(partition, AnchoredCheckpoint.at(end));
                 note.add(Long.toString(end));
             }
             changes.setNote(NOTE, note.toString());

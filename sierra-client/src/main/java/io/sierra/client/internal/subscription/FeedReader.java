@@ -1,8 +1,8 @@
 package io.sierra.client.internal.subscription;
 
 import io.sierra.client.internal.Utf8;
-import io.sierra.client.internal.history.Checkpoint;
-import io.sierra.client.internal.history.HistoryCheck;
+import io.sierra.client.internal.history.AnchoredCheckpoint;
+import io.sierra.client.internal.history.DivergenceCheck;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
@@ -22,19 +22,19 @@ final class FeedReader {
 
     private final NodeLink link;
     private final SubscriptionCursor cursor;
-    private final HistoryCheck history;
-    private final StallDetector stalls;
+    private final DivergenceCheck history;
+    private final IdleSubscriptionCheck stalls;
     private final String name;
     private final int filterHash;
     private boolean isFirstPage = true;
     private long batchNanos = System.nanoTime() - MAX_BATCH_NANOS;
 
     /** Creates a reader that operators see in {@code ESUBS} as {@code name}. */
-    FeedReader(NodeLink link, HistoryCheck history, String name) {
+    FeedReader(NodeLink link, DivergenceCheck history, String name) {
         this.link = link;
         this.cursor = link.cursor();
         this.history = history;
-        this.stalls = new StallDetector(cursor, link.partitions());
+        this.stalls = new IdleSubscriptionCheck(cursor, link.partitions());
         this.name = acceptable(name);
         this.filterHash =
                 FeedToken.filterHashOf(
@@ -82,7 +82,7 @@ final class FeedReader {
     private List<Object> command() {
         FeedToken token = FeedToken.atStart(filterHash, link.partitions().size());
         for (int partition = 0; partition < token.partitionCount(); partition++) {
-            Checkpoint checkpoint = cursor.at(partition);
+            AnchoredCheckpoint checkpoint = cursor.at(partition);
             token.next()[partition] = checkpoint.position();
             token.hashes()[partition] = checkpoint.precedingHash();
         }
@@ -129,7 +129,8 @@ final class FeedReader {
         for (int partition = 0; partition < token.partitionCount(); partition++) {
             cursor.skipTo(
                     cursor.logOf(partition),
-                    Checkpoint.START.advance(token.next()[partition], token.hashes()[partition]));
+                    AnchoredCheckpoint.START.advance(
+                            token.next()[partition], token.hashes()[partition]));
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.sierra.client.internal.subscription;
 
-import io.sierra.client.internal.history.Checkpoint;
-import io.sierra.client.internal.history.HistoryCheck;
+import io.sierra.client.internal.history.AnchoredCheckpoint;
+import io.sierra.client.internal.history.DivergenceCheck;
 import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.resp.RespReader;
@@ -30,7 +30,7 @@ final class PushReader {
     private final NodeLink link;
     private final SubscriptionCursor cursor;
     private final RespReader in;
-    private final StallDetector stalls;
+    private final IdleSubscriptionCheck stalls;
     private final Runnable onCaughtUp;
 
     /** The handlers of the outstanding replies, in request order. */
@@ -59,7 +59,7 @@ final class PushReader {
         this.link = link;
         this.cursor = link.cursor();
         this.in = link.server().reader();
-        this.stalls = new StallDetector(cursor, link.partitions());
+        this.stalls = new IdleSubscriptionCheck(cursor, link.partitions());
         this.onCaughtUp = onCaughtUp;
     }
 
@@ -175,12 +175,12 @@ final class PushReader {
     /** Sends the next lookups, unless earlier ones are unanswered. */
     private void lookUp() throws IOException {
         while (lookupsInFlight == 0 && (!round.isEmpty() || startRound())) {
-            while (!round.isEmpty() && lookupsInFlight < HistoryCheck.MAX_PIPELINED) {
+            while (!round.isEmpty() && lookupsInFlight < DivergenceCheck.MAX_PIPELINED) {
                 Map.Entry<ScanTarget, Long> next = round.remove();
                 if (next.getValue() > cursor.at(next.getKey()).position()) {
                     lookupsInFlight++;
                     awaited.add(reply -> onLookup(next.getKey(), next.getValue(), reply));
-                    link.server().write(HistoryCheck.lookup(next.getKey(), next.getValue() - 1));
+                    link.server().write(DivergenceCheck.lookup(next.getKey(), next.getValue() - 1));
                 }
             }
             link.server().flush();
@@ -201,8 +201,10 @@ final class PushReader {
 
     private void onLookup(ScanTarget log, long position, RespValue reply) throws IOException {
         lookupsInFlight--;
-        if (!HistoryCheck.isTemporary(reply)) { // otherwise the next heartbeat tries again
-            cursor.skipTo(log, Checkpoint.START.advance(position, HistoryCheck.hashIn(log, reply)));
+        if (!DivergenceCheck.isTemporary(reply)) { // otherwise the next heartbeat tries again
+            cursor.skipTo(
+                    log,
+                    AnchoredCheckpoint.START.advance(position, DivergenceCheck.hashIn(log, reply)));
         }
         lookUp();
     }

@@ -3,8 +3,8 @@ package io.sierra.client.internal.subscription;
 import io.sierra.client.Appended;
 import io.sierra.client.Positions;
 import io.sierra.client.internal.Published;
+import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.history.AnchoredPositions;
-import io.sierra.client.internal.history.Checkpoint;
 import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.resp.StoredEvent;
@@ -24,7 +24,7 @@ final class SubscriptionCursor {
     final PositionWaitList waits = new PositionWaitList();
 
     /** Receives each checkpoint before which all events were delivered or filtered out. */
-    BiConsumer<Integer, Checkpoint> listener = (partition, checkpoint) -> {};
+    BiConsumer<Integer, AnchoredCheckpoint> listener = (partition, checkpoint) -> {};
 
     /** See {@link SubscriptionRunner#batch}. */
     long batch;
@@ -32,15 +32,15 @@ final class SubscriptionCursor {
     private final Consumer<StoredEvent> handler;
 
     /** The checkpoints by partition; absent for partitions that start at 0. */
-    private final Map<Integer, Checkpoint> partitions = new ConcurrentHashMap<>();
+    private final Map<Integer, AnchoredCheckpoint> partitions = new ConcurrentHashMap<>();
 
     /** The checkpoint by version, if the subscription is to a single stream. */
-    @Published private volatile Checkpoint stream;
+    @Published private volatile AnchoredCheckpoint stream;
 
     SubscriptionCursor(SubscriptionFilter scope, Positions start, Consumer<StoredEvent> handler) {
         this.scope = scope;
         this.handler = handler;
-        this.stream = Checkpoint.at(scope.fromVersion());
+        this.stream = AnchoredCheckpoint.at(scope.fromVersion());
         partitions.putAll(AnchoredPositions.checkpointsOf(start.next()));
         partitions.values().removeIf(checkpoint -> checkpoint.position() <= 0);
     }
@@ -53,11 +53,11 @@ final class SubscriptionCursor {
                 : ScanTarget.ofStream(name, AppendRequest.keyOf(name));
     }
 
-    Checkpoint at(int partition) {
-        return partitions.getOrDefault(partition, Checkpoint.START);
+    AnchoredCheckpoint at(int partition) {
+        return partitions.getOrDefault(partition, AnchoredCheckpoint.START);
     }
 
-    Checkpoint at(ScanTarget log) {
+    AnchoredCheckpoint at(ScanTarget log) {
         return log.isStream() ? stream : at(log.partition());
     }
 
@@ -73,8 +73,8 @@ final class SubscriptionCursor {
     }
 
     /** Returns the checkpoints that have passed events. A stream may start at a future version. */
-    Map<ScanTarget, Checkpoint> passed() {
-        Map<ScanTarget, Checkpoint> passed = new LinkedHashMap<>();
+    Map<ScanTarget, AnchoredCheckpoint> passed() {
+        Map<ScanTarget, AnchoredCheckpoint> passed = new LinkedHashMap<>();
         if (scope.stream() == null) {
             for (int partition : new TreeMap<>(partitions).keySet()) {
                 if (scope.includes(partition)) {
@@ -90,14 +90,14 @@ final class SubscriptionCursor {
     void deliver(StoredEvent event) {
         handler.accept(event);
         if (scope.stream() != null) {
-            stream = Checkpoint.afterVersion(event.version(), event.id());
+            stream = AnchoredCheckpoint.afterVersion(event.version(), event.id());
         }
-        advance(event.partition(), Checkpoint.after(event));
+        advance(event.partition(), AnchoredCheckpoint.after(event));
     }
 
     /** Passes filtered events or adopts a later anchor. Never moves back. */
-    void skipTo(ScanTarget log, Checkpoint checkpoint) {
-        Checkpoint later = at(log).max(checkpoint);
+    void skipTo(ScanTarget log, AnchoredCheckpoint checkpoint) {
+        AnchoredCheckpoint later = at(log).max(checkpoint);
         if (log.isStream()) {
             stream = later;
             waits.onMoved();
@@ -106,7 +106,7 @@ final class SubscriptionCursor {
         }
     }
 
-    private void advance(int partition, Checkpoint checkpoint) {
+    private void advance(int partition, AnchoredCheckpoint checkpoint) {
         partitions.put(partition, checkpoint);
         listener.accept(partition, checkpoint);
         waits.onMoved();

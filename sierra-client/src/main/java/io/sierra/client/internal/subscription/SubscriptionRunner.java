@@ -10,8 +10,8 @@ import io.sierra.client.internal.Published;
 import io.sierra.client.internal.connection.NodeAddress;
 import io.sierra.client.internal.connection.NodeConnector;
 import io.sierra.client.internal.connection.NodeConnector.OpenedConnection;
-import io.sierra.client.internal.history.Checkpoint;
-import io.sierra.client.internal.history.HistoryCheck;
+import io.sierra.client.internal.history.AnchoredCheckpoint;
+import io.sierra.client.internal.history.DivergenceCheck;
 import io.sierra.client.internal.history.PositionVerifier;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.resp.RespConnection;
@@ -45,7 +45,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
 
     private final String name;
     private final ClientContext context;
-    private final HistoryCheck history;
+    private final DivergenceCheck history;
     private final PositionVerifier verifier;
     private final SubscriptionCursor cursor;
     private final List<String> names;
@@ -83,7 +83,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
     public SubscriptionRunner(
             String name,
             ClientContext context,
-            HistoryCheck history,
+            DivergenceCheck history,
             SubscriptionFilter scope,
             List<String> names,
             Positions start,
@@ -124,7 +124,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
      * @param listener receives, on the subscription's thread, each partition's checkpoint before
      *     which all events were delivered or filtered out
      */
-    public SubscriptionRunner begin(BiConsumer<Integer, Checkpoint> listener) {
+    public SubscriptionRunner begin(BiConsumer<Integer, AnchoredCheckpoint> listener) {
         cursor.listener = listener;
         return begin();
     }
@@ -311,10 +311,10 @@ public final class SubscriptionRunner extends SubscriptionTask {
      */
     private void verifyHistory(RespConnection server) throws IOException {
         var unused = hasPartitionReturned();
-        Map<ScanTarget, Checkpoint> passed = cursor.passed();
+        Map<ScanTarget, AnchoredCheckpoint> passed = cursor.passed();
         passed.keySet().removeIf(log -> unavailable.containsKey(log.partition()));
         boolean needsAll = feedName != null || cursor.scope.stream() != null;
-        Map<ScanTarget, Checkpoint> verified =
+        Map<ScanTarget, AnchoredCheckpoint> verified =
                 history.verify(
                         server,
                         passed,

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class PartitionQueueTest {
     private final PartitionQueue queue =
-            new PartitionQueue(3, 10, SelectionRegistry.NONE, new MemoryBudget());
+            new PartitionQueue(3, 10, SelectionRegistry.NONE, new QueueBudget());
 
     private static StoredEvent event(long sequence) {
         byte[] nothing = {};
@@ -90,7 +90,7 @@ class PartitionQueueTest {
     @Test
     void batches_startAtCheckpoint_andHaveNoGaps() throws Exception {
         long end = 100_000;
-        MemoryBudget memory = new MemoryBudget();
+        QueueBudget memory = new QueueBudget();
         PartitionQueue shared = new PartitionQueue(3, 0, SelectionRegistry.NONE, memory);
         CompletableFuture<Void> receiver =
                 CompletableFuture.runAsync(() -> receive(shared, memory, end));
@@ -117,7 +117,7 @@ class PartitionQueueTest {
         receiver.get(1, TimeUnit.MINUTES);
     }
 
-    private static void receive(PartitionQueue queue, MemoryBudget memory, long end) {
+    private static void receive(PartitionQueue queue, QueueBudget memory, long end) {
         long next = 0;
         while (!queue.isClosed()) {
             if (queue.needsResubscribe()) {

@@ -8,7 +8,7 @@ import io.sierra.client.Transaction;
 import io.sierra.client.internal.connection.NodeAddress;
 import io.sierra.client.internal.connection.NodeConnector;
 import io.sierra.client.internal.connection.RetryingDispatcher;
-import io.sierra.client.internal.history.Checkpoint;
+import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.request.EventLookup;
 import java.io.IOException;
 import java.time.Duration;
@@ -58,7 +58,7 @@ class ProcessorWorkerTest {
                     store,
                     executor,
                     ClientFixtures.RAW_DECODER,
-                    new EventSelection("", Map.of()),
+                    new HandledEvents("", Map.of()),
                     new EventLookup(dispatcher),
                     new ProcessorWorker.RetryPolicy(0, Duration.ZERO),
                     event -> {});
@@ -75,7 +75,7 @@ class ProcessorWorkerTest {
         lines.begin(PARTITION);
         assertThat(lines.move(PARTITION, 0, 10)).isTrue();
         PartitionQueue queue =
-                new PartitionQueue(PARTITION, 10, lines.selections(), new MemoryBudget());
+                new PartitionQueue(PARTITION, 10, lines.selections(), new QueueBudget());
         queue.skipTo(20);
         return queue;
     }
@@ -87,7 +87,7 @@ class ProcessorWorkerTest {
             long position, long anchor, long expected) {
         PartitionQueue queue = advancedQueue();
         assertThat(lines.move(PARTITION, 10, position)).isTrue();
-        lines.setAnchor(PARTITION, Checkpoint.at(anchor));
+        lines.setAnchor(PARTITION, AnchoredCheckpoint.at(anchor));
         queue.close();
         worker.saveLast(List.of(queue), /* reset= */ "");
         assertThat(lines.positions()).containsEntry(PARTITION, expected);
@@ -96,7 +96,7 @@ class ProcessorWorkerTest {
     @Test
     void finalCheckpoint_doesNotOvertakeReplayAfterReset() {
         PartitionQueue queue = advancedQueue();
-        lines.setSelections(lines.selections().afterReset(new EventSelection("", Map.of())));
+        lines.setSelections(lines.selections().afterReset(new HandledEvents("", Map.of())));
         lines.setNote(ProjectionReset.NOTE, lines.selections().revision());
         queue.requireCheckpointPast(19);
         assertThat(lines.move(PARTITION, 10, 15)).isTrue();
@@ -151,7 +151,7 @@ class ProcessorWorkerTest {
     void finalCheckpoint_isStoredAfterInFlightCheckpoint() throws Exception {
         try {
             Map<Integer, PartitionQueue> queues =
-                    worker.open(Set.of(PARTITION), lines.selections(), new MemoryBudget());
+                    worker.open(Set.of(PARTITION), lines.selections(), new QueueBudget());
             PartitionQueue queue = Objects.requireNonNull(queues.get(PARTITION));
             queue.skipTo(10);
             worker.onTick(

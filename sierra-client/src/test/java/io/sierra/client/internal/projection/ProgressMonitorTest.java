@@ -19,7 +19,7 @@ class ProgressMonitorTest {
                     Map.of(0, first, 1, second), () -> successes, () -> ticks, () -> ends);
 
     private static PartitionQueue queue(int partition) {
-        return new PartitionQueue(partition, 0, SelectionRegistry.NONE, new MemoryBudget());
+        return new PartitionQueue(partition, 0, SelectionRegistry.NONE, new QueueBudget());
     }
 
     private int stallsInOneMinute(Runnable beforeEachCheck) {

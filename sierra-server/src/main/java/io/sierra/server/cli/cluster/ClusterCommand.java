@@ -8,9 +8,9 @@ import picocli.CommandLine.Command;
         name = "cluster",
         description = "Manage a cluster.",
         subcommands = {
-            KeysCommand.class,
+            ClusterKeysCommand.class,
             StatusCommand.class,
-            ResizeCommand.class,
+            ClusterResizeCommand.class,
             RemoveCommand.class,
             RecoverPartitionsCommand.class
         },

@@ -32,11 +32,11 @@ final class ErasureImporter {
             @Nullable UUID key,
             VersionMapping.Range versions) {}
 
-    private final TombstoneIndex tombstones;
+    private final ImportTombstoneIndex tombstones;
     private final List<PendingErasure> erasures = new ArrayList<>();
     private final VersionMapping versionMapping = new VersionMapping();
 
-    ErasureImporter(TombstoneIndex tombstones) {
+    ErasureImporter(ImportTombstoneIndex tombstones) {
         this.tombstones = tombstones;
     }
 

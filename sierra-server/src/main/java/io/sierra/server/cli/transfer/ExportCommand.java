@@ -63,7 +63,7 @@ final class ExportCommand extends RemoteCommand {
             description = "Export only this partition, given as a partition id or a partition key.")
     private @Nullable String partition;
 
-    @Mixin private EventFilter filter = new EventFilter();
+    @Mixin private ExportFilter filter = new ExportFilter();
 
     @Option(
             names = {"-o", "--output"},

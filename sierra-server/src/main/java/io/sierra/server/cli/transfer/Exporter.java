@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 final class Exporter implements ScanMerger.Receiver {
 
     private final ReconnectingClient link;
-    private final EventFilter filter;
+    private final ExportFilter filter;
     private final EventLineWriter writer;
     private final DeadlineExporter deadlines;
     private final Progress progress;
@@ -22,7 +22,7 @@ final class Exporter implements ScanMerger.Receiver {
 
     Exporter(
             ReconnectingClient link,
-            EventFilter filter,
+            ExportFilter filter,
             EventLineWriter writer,
             DeadlineExporter deadlines,
             Progress progress) {

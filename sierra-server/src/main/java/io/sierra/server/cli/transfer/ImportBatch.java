@@ -57,7 +57,7 @@ final class ImportBatch {
     private final BiConsumer<Item, String> onRejected;
     private final ObjLongConsumer<EventLine> onStored;
     private final Predicate<Item> wasReached;
-    private final AppendOrder order;
+    private final ImportOrderKeeper order;
     private List<Item> pending;
     private int unanswered;
 
@@ -77,7 +77,7 @@ final class ImportBatch {
     private final Map<Integer, Long> ends = new HashMap<>();
 
     /** Creates a batch that passes each permanently rejected event to {@code onRejected}. */
-    ImportBatch(List<Item> items, AppendOrder order, BiConsumer<Item, String> onRejected) {
+    ImportBatch(List<Item> items, ImportOrderKeeper order, BiConsumer<Item, String> onRejected) {
         this(items, order, onRejected, (_, _) -> {}, _ -> false);
     }
 
@@ -89,7 +89,7 @@ final class ImportBatch {
      */
     ImportBatch(
             List<Item> items,
-            AppendOrder order,
+            ImportOrderKeeper order,
             BiConsumer<Item, String> onRejected,
             ObjLongConsumer<EventLine> onStored,
             Predicate<Item> wasReached) {

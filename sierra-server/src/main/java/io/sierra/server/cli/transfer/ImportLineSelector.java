@@ -22,7 +22,7 @@ final class ImportLineSelector {
     private final ReconnectingClient link;
     private final ImportOptions options;
     private final KeyRule keyRule;
-    private final TombstoneIndex tombstones;
+    private final ImportTombstoneIndex tombstones;
     private final Consumer<String> warn;
     private final PartitionKeyMapper keyMapper;
     private final ErasureImporter erasureImporter;
@@ -43,7 +43,7 @@ final class ImportLineSelector {
             ReconnectingClient link,
             ImportOptions options,
             KeyRule keyRule,
-            TombstoneIndex tombstones,
+            ImportTombstoneIndex tombstones,
             Consumer<String> warn) {
         this.link = link;
         this.options = options;

@@ -10,7 +10,7 @@ import java.util.Set;
  */
 final class ImportPrescan {
 
-    private final TombstoneIndex tombstones = new TombstoneIndex();
+    private final ImportTombstoneIndex tombstones = new ImportTombstoneIndex();
     private final Set<StreamRef> snapshots = new HashSet<>();
     private boolean hasCheckpoints;
     private long lines;
@@ -28,7 +28,7 @@ final class ImportPrescan {
         }
     }
 
-    TombstoneIndex tombstones() {
+    ImportTombstoneIndex tombstones() {
         return tombstones;
     }
 

@@ -25,7 +25,7 @@ final class Importer implements AutoCloseable {
     private final ReconnectingClient link;
     private final ImportOptions options;
     private final ImportLog log;
-    private final AppendOrder order;
+    private final ImportOrderKeeper order;
     private final KeyRule keyRule;
     private final ImportInput input;
     private final ImportPrescan prescan = new ImportPrescan();
@@ -76,7 +76,7 @@ final class Importer implements AutoCloseable {
         this.log = log;
         this.keyRule = PartitionKeyMapper.detectKeyRule(link);
         this.input = input;
-        this.order = new AppendOrder(link, keyRule, log);
+        this.order = new ImportOrderKeeper(link, keyRule, log);
         this.reimports = new ReimportDetector(input.modifiedMillis());
         this.snapshots = new SnapshotImporter(prescan, reimports, options.renumbers());
         this.selector = newSelector(log::warn);

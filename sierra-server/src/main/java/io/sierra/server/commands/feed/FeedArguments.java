@@ -255,7 +255,8 @@ final class FeedArguments {
     /** Adds the tombstones that ERASURES selects to a filter. */
     EventFilter withErasures(EventFilter events, Client client) {
         return hasErasures
-                ? new ErasureFilter(events, filter.streamPrefix(), client.access().limits())
+                ? new TombstoneIncludingFilter(
+                        events, filter.streamPrefix(), client.access().limits())
                 : events;
     }
 

@@ -70,8 +70,8 @@ public final class ReadGroupCommand extends WorkerCommand {
         while (streams.size() < streamCount) {
             streams.add(takeStreamToChange(words, client));
         }
-        List<StreamSource> sources = new ArrayList<>(streamCount);
-        streams.forEach(stream -> sources.add(new StreamSource(stream, takeId(words))));
+        List<RequestedStream> sources = new ArrayList<>(streamCount);
+        streams.forEach(stream -> sources.add(new RequestedStream(stream, takeId(words))));
         ReadGroupArguments args =
                 new ReadGroupArguments(
                         group,
@@ -107,7 +107,7 @@ public final class ReadGroupCommand extends WorkerCommand {
     }
 
     private void begin(
-            ReadGroupArguments args, List<StreamSource> sources, long heldBytes, Client client) {
+            ReadGroupArguments args, List<RequestedStream> sources, long heldBytes, Client client) {
         GroupCallReply.Kind kind =
                 args.blockMillis() == GroupRequest.NONE
                         ? GroupCallReply.Kind.EXCLUSIVE

@@ -49,7 +49,7 @@ final class ReadGroupExecution {
     private final FrontEnd frontEnd;
 
     /** Emptied at the end, because wait queues refer to a finished call for a while. */
-    private List<StreamSource> sources;
+    private List<RequestedStream> sources;
 
     /** The indexes of the streams that have entries, each with the size of its first entry. */
     private final NavigableMap<Integer, Long> ready = new TreeMap<>();
@@ -79,7 +79,7 @@ final class ReadGroupExecution {
 
     ReadGroupExecution(
             ReadGroupArguments args,
-            List<StreamSource> sources,
+            List<RequestedStream> sources,
             GroupCallReply reply,
             StreamRotation rotation,
             Client client) {
@@ -109,7 +109,7 @@ final class ReadGroupExecution {
             submit(Mode.READ, IntStream.of(0));
             return;
         }
-        List<StreamId> streams = sources.stream().map(StreamSource::stream).toList();
+        List<StreamId> streams = sources.stream().map(RequestedStream::stream).toList();
         GroupRequest.Take probe = take;
         Thread.startVirtualThread(() -> {
             BitSet empty = new BitSet();

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The part of an {@code XREADGROUP} that reads one stream. Runs on that stream's thread. */
 final class StreamReadCall implements GroupCall {
-    private final StreamSource source;
+    private final RequestedStream source;
     private final GroupRequest.Take take;
     private final Mode mode;
     private final GroupCallReply reply;
@@ -46,7 +46,7 @@ final class StreamReadCall implements GroupCall {
     record Failed(String error) implements Result {}
 
     StreamReadCall(
-            StreamSource source,
+            RequestedStream source,
             GroupRequest.Take take,
             Mode mode,
             GroupCallReply reply,

@@ -12,9 +12,9 @@ final class StreamRotation {
 
     private final int[] starts = new int[SLOTS];
 
-    int slotOf(String group, List<StreamSource> sources) {
+    int slotOf(String group, List<RequestedStream> sources) {
         int hash = group.hashCode();
-        for (StreamSource source : sources) {
+        for (RequestedStream source : sources) {
             hash = 31 * hash + source.stream().hashCode();
         }
         return Math.floorMod(hash ^ (hash >>> 16), SLOTS);

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Compares an idle subscription with the leaders' end positions, because a node that is cut off or
  * stalled may keep replying without new events.
  */
-final class StallDetector {
+final class IdleSubscriptionCheck {
     private static final long PROBE_AFTER_NANOS = 10_000_000_000L;
 
     /** How long a node gets to deliver an event that its leader has. */
@@ -23,7 +23,7 @@ final class StallDetector {
     private boolean mayBeStalled;
     private long leaderEnd;
 
-    StallDetector(SubscriptionCursor cursor, List<Integer> partitions) {
+    IdleSubscriptionCheck(SubscriptionCursor cursor, List<Integer> partitions) {
         this.cursor = cursor;
         this.partitions = partitions;
     }

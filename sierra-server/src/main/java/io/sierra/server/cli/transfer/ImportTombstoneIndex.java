@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * event and its tombstone if the event was deleted during the export, or if exports were
  * concatenated.
  */
-final class TombstoneIndex {
+final class ImportTombstoneIndex {
     private record Tombstone(long lineNumber, Erasure erasure) {
         boolean follows(EventFile.Location location, EventLine line) {
             return location.lineNumber() < lineNumber

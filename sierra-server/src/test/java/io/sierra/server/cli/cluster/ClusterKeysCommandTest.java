@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @IntegrationTest
-final class KeysCommandTest {
+final class ClusterKeysCommandTest {
     @TempDir Path home;
 
     @Test

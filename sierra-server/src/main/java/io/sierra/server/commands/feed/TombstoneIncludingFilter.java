@@ -15,7 +15,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Adds the tombstones of the streams with a prefix to another filter. Not thread-safe. */
-final class ErasureFilter implements EventFilter {
+final class TombstoneIncludingFilter implements EventFilter {
     private static final List<byte[]> NAMES =
             List.of(Erasure.EVENT_NAME.getBytes(UTF_8), Expiry.Trim.EVENT_NAME.getBytes(UTF_8));
 
@@ -24,7 +24,7 @@ final class ErasureFilter implements EventFilter {
     private final String prefix;
 
     /** Creates the filter for a user, who needs no access to the tombstones of other streams. */
-    ErasureFilter(EventFilter events, byte[] prefix, @Nullable User limits) {
+    TombstoneIncludingFilter(EventFilter events, byte[] prefix, @Nullable User limits) {
         if (limits != null && !limits.seesAllWith(prefix)) {
             throw new RefusedException(
                     "NOPERM ERASURES needs permission to read all streams that match STREAMPREFIX");

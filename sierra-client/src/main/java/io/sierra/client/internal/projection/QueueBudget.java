@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Limits the memory used by queued events. The thread that receives events owns the byte count, and
  * other threads update the count through a message queue.
  */
-final class MemoryBudget {
+final class QueueBudget {
     private static final long MAX_BYTES = 16L << 20;
 
     /** The estimated size of an event without its payload and metadata. */

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests startup and shutdown from the command line, with a stub server. */
 @IntegrationTest
-final class ServerCommandTest {
+final class RunServerCommandTest {
     @TempDir Path home;
     private final List<String> calls = new ArrayList<>();
     private final List<Settings> launched = new ArrayList<>();

@@ -24,14 +24,15 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /**
- * Checks that a partition or stream still has the history before a {@link Checkpoint}. Only two
- * findings count as divergence: the leader reports an end before the position, or another event is
- * in the anchor's place. A missing anchor does not, because it may have expired or be unreadable.
+ * Checks that a partition or stream still has the history before a {@link AnchoredCheckpoint}. Only
+ * two findings count as divergence: the leader reports an end before the position, or another event
+ * is in the anchor's place. A missing anchor does not, because it may have expired or be
+ * unreadable.
  *
  * @param consumer the subject of the error message
  * @param advice the sentence that tells the user how to recover
  */
-public record HistoryCheck(RetryingDispatcher dispatcher, String consumer, String advice) {
+public record DivergenceCheck(RetryingDispatcher dispatcher, String consumer, String advice) {
     /** The most logs with requests in flight, so that the requests fit into the socket's buffer. */
     public static final int MAX_PIPELINED = 32;
 
@@ -50,8 +51,8 @@ public record HistoryCheck(RetryingDispatcher dispatcher, String consumer, Strin
             RespValue.Dictionary event = events.elements().get(0).asDictionary();
             UUID id = UUID.fromString(event.text("event_id"));
             return log.isStream()
-                    ? Checkpoint.hashInStream(id)
-                    : Checkpoint.hashOf(id, event.number("timestamp"));
+                    ? AnchoredCheckpoint.hashInStream(id)
+                    : AnchoredCheckpoint.hashOf(id, event.number("timestamp"));
         }
         return EventHash.UNKNOWN;
     }
@@ -69,26 +70,26 @@ public record HistoryCheck(RetryingDispatcher dispatcher, String consumer, Strin
      * @return the checkpoints of the other logs, with the latest anchors that could be read
      * @throws DivergedException if a log no longer has the history before its checkpoint
      */
-    public Map<ScanTarget, Checkpoint> verify(
+    public Map<ScanTarget, AnchoredCheckpoint> verify(
             RespConnection server,
-            Map<ScanTarget, Checkpoint> checkpoints,
+            Map<ScanTarget, AnchoredCheckpoint> checkpoints,
             Consumer<ScanTarget> onUnavailable)
             throws IOException {
         // Any replica can confirm an anchor, so most checks succeed even during an election.
-        Map<ScanTarget, Checkpoint> verified = new HashMap<>();
-        Map<ScanTarget, Checkpoint> doubtful = new LinkedHashMap<>();
+        Map<ScanTarget, AnchoredCheckpoint> verified = new HashMap<>();
+        Map<ScanTarget, AnchoredCheckpoint> doubtful = new LinkedHashMap<>();
         Map<ScanTarget, List<RespValue>> anchors =
-                ask(server, checkpoints, HistoryCheck::anchorLookup, onUnavailable);
+                ask(server, checkpoints, DivergenceCheck::anchorLookup, onUnavailable);
         for (Map.Entry<ScanTarget, List<RespValue>> found : anchors.entrySet()) {
             ScanTarget log = found.getKey();
-            Checkpoint checkpoint = Objects.requireNonNull(checkpoints.get(log));
+            AnchoredCheckpoint checkpoint = Objects.requireNonNull(checkpoints.get(log));
             boolean isConfirmed =
                     !found.getValue().isEmpty()
                             && hashIn(log, found.getValue().get(0)) == checkpoint.hash();
             (isConfirmed ? verified : doubtful).put(log, checkpoint);
         }
         for (Map.Entry<ScanTarget, List<RespValue>> found :
-                ask(server, doubtful, HistoryCheck::fullCheck, onUnavailable).entrySet()) {
+                ask(server, doubtful, DivergenceCheck::fullCheck, onUnavailable).entrySet()) {
             ScanTarget log = found.getKey();
             verified.put(
                     log, judge(log, Objects.requireNonNull(doubtful.get(log)), found.getValue()));
@@ -96,12 +97,12 @@ public record HistoryCheck(RetryingDispatcher dispatcher, String consumer, Strin
         return verified;
     }
 
-    private static List<List<Object>> anchorLookup(ScanTarget log, Checkpoint checkpoint) {
+    private static List<List<Object>> anchorLookup(ScanTarget log, AnchoredCheckpoint checkpoint) {
         return checkpoint.isAnchored() ? List.of(lookup(log, checkpoint.anchor())) : List.of();
     }
 
     /** Asks for the end first, which makes a lagging replica catch up with the leader. */
-    private static List<List<Object>> fullCheck(ScanTarget log, Checkpoint checkpoint) {
+    private static List<List<Object>> fullCheck(ScanTarget log, AnchoredCheckpoint checkpoint) {
         List<List<Object>> commands = new ArrayList<>(List.of(log.last()));
         if (checkpoint.anchor() >= 0) {
             commands.add(lookup(log, checkpoint.anchor()));
@@ -115,12 +116,12 @@ public record HistoryCheck(RetryingDispatcher dispatcher, String consumer, Strin
     /** Pipelines the commands of each log, and returns the replies for the available logs. */
     private static Map<ScanTarget, List<RespValue>> ask(
             RespConnection server,
-            Map<ScanTarget, Checkpoint> checkpoints,
-            BiFunction<ScanTarget, Checkpoint, List<List<Object>>> commandsOf,
+            Map<ScanTarget, AnchoredCheckpoint> checkpoints,
+            BiFunction<ScanTarget, AnchoredCheckpoint, List<List<Object>>> commandsOf,
             Consumer<ScanTarget> onUnavailable)
             throws IOException {
         Map<ScanTarget, List<RespValue>> available = new LinkedHashMap<>();
-        List<Map.Entry<ScanTarget, Checkpoint>> all = List.copyOf(checkpoints.entrySet());
+        List<Map.Entry<ScanTarget, AnchoredCheckpoint>> all = List.copyOf(checkpoints.entrySet());
         for (int first = 0; first < all.size(); first += MAX_PIPELINED) {
             Map<ScanTarget, Integer> sent = new LinkedHashMap<>();
             for (var log : all.subList(first, Math.min(first + MAX_PIPELINED, all.size()))) {
@@ -141,7 +142,7 @@ public record HistoryCheck(RetryingDispatcher dispatcher, String consumer, Strin
                     onUnavailable.accept(log.getKey());
                     throw e;
                 }
-                if (replies.stream().anyMatch(HistoryCheck::isTemporary)) {
+                if (replies.stream().anyMatch(DivergenceCheck::isTemporary)) {
                     onUnavailable.accept(log.getKey());
                 } else {
                     available.put(log.getKey(), replies);
@@ -155,7 +156,8 @@ public record HistoryCheck(RetryingDispatcher dispatcher, String consumer, Strin
      * Checks one checkpoint on the client's shared connections. The result fails with a {@link
      * DivergedException} if the log no longer has the history before the checkpoint.
      */
-    public CompletableFuture<Checkpoint> verify(ScanTarget log, Checkpoint checkpoint) {
+    public CompletableFuture<AnchoredCheckpoint> verify(
+            ScanTarget log, AnchoredCheckpoint checkpoint) {
         CompletableFuture<List<RespValue>> replies =
                 CompletableFuture.completedFuture(new ArrayList<>());
         for (List<Object> command : fullCheck(log, checkpoint)) {
@@ -189,7 +191,8 @@ public record HistoryCheck(RetryingDispatcher dispatcher, String consumer, Strin
     }
 
     /** Evaluates the replies to a {@link #fullCheck}. A refused command proves nothing. */
-    private Checkpoint judge(ScanTarget log, Checkpoint checkpoint, List<RespValue> replies)
+    private AnchoredCheckpoint judge(
+            ScanTarget log, AnchoredCheckpoint checkpoint, List<RespValue> replies)
             throws IOException {
         String kind = log.isStream() ? "stream" : "partition";
         String name = kind + " " + (log.isStream() ? log.stream() : log.partition());

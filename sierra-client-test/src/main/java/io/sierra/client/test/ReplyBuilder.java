@@ -4,51 +4,51 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
 /** Builds a RESP3 reply. */
-final class RespWriter {
+final class ReplyBuilder {
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
-    private RespWriter line(char type, Object text) {
+    private ReplyBuilder line(char type, Object text) {
         bytes.writeBytes((type + text.toString() + "\r\n").getBytes(StandardCharsets.UTF_8));
         return this;
     }
 
-    RespWriter simple(Object text) {
+    ReplyBuilder simple(Object text) {
         return line('+', text);
     }
 
-    RespWriter error(String text) {
+    ReplyBuilder error(String text) {
         return line('-', text);
     }
 
-    RespWriter number(long number) {
+    ReplyBuilder number(long number) {
         return line(':', number);
     }
 
-    RespWriter bool(boolean value) {
+    ReplyBuilder bool(boolean value) {
         return line('#', value ? "t" : "f");
     }
 
-    RespWriter nothing() {
+    ReplyBuilder nothing() {
         return line('_', "");
     }
 
-    RespWriter map(int entries) {
+    ReplyBuilder map(int entries) {
         return line('%', entries);
     }
 
-    RespWriter array(int elements) {
+    ReplyBuilder array(int elements) {
         return line('*', elements);
     }
 
-    RespWriter push(int elements) {
+    ReplyBuilder push(int elements) {
         return line('>', elements);
     }
 
-    RespWriter bulk(String text) {
+    ReplyBuilder bulk(String text) {
         return bulk(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    RespWriter bulk(byte[] content) {
+    ReplyBuilder bulk(byte[] content) {
         line('$', content.length);
         bytes.writeBytes(content);
         bytes.writeBytes(new byte[] {'\r', '\n'});

@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 
 /** Measures append throughput of the Java client. Each thread waits for its previous appends. */
 @Command(name = "append", description = "Appends by the Java client; prints appends/s.")
-final class AppendCommand implements Callable<Integer> {
+final class AppendThroughputCommand implements Callable<Integer> {
     private static final int STREAMS = 10_000;
     private static final byte[] PAYLOAD = new byte[128];
     private static final int WARM_UP_THREADS = 50;

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The filter options of {@code export}. An event is exported if it matches all of them. */
-final class EventFilter {
+final class ExportFilter {
     @Option(
             names = "--prefix",
             paramLabel = "TEXT",

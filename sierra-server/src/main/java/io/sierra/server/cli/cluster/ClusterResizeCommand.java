@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
             "  sierradb cluster resize 3 --address 10.0.0.1:9090",
             "  sierradb cluster status --watch"
         })
-final class ResizeCommand extends NodeChangeCommand {
+final class ClusterResizeCommand extends NodeChangeCommand {
 
     @Parameters(paramLabel = "N", description = "New number of nodes, at least 2.")
     private int nodes;

@@ -3,7 +3,7 @@ package io.sierra.client.internal.projection;
 import io.sierra.client.MissedEvents;
 import io.sierra.client.MissedEventsException;
 import io.sierra.client.Positions;
-import io.sierra.client.internal.history.HistoryCheck;
+import io.sierra.client.internal.history.DivergenceCheck;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionRunner;
@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** Registers a processor's event selection in the checkpoint store, and finds missed events. */
-public final class EventSelectionRegistrar {
+public final class HandledEventsRegistrar {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
 
     /** The most missed events that are handled late. Each is parked until it is handled. */
@@ -26,19 +26,19 @@ public final class EventSelectionRegistrar {
 
     private static final long POLL_MILLIS = 10;
 
-    final EventSelection own;
-    final HistoryCheck history;
+    final HandledEvents own;
+    final DivergenceCheck history;
     private final ClientContext context;
     private final CheckpointStore store;
     private final String processor;
     private final MissedEvents policy;
     private final boolean startsFromNow;
 
-    public EventSelectionRegistrar(
+    public HandledEventsRegistrar(
             ClientContext context,
             CheckpointStore store,
             String processor,
-            EventSelection own,
+            HandledEvents own,
             MissedEvents policy,
             boolean startsFromNow,
             String divergenceAdvice) {
@@ -46,7 +46,7 @@ public final class EventSelectionRegistrar {
         this.store = store;
         this.processor = processor;
         this.own = own;
-        this.history = new HistoryCheck(context.dispatcher(), processor, divergenceAdvice);
+        this.history = new DivergenceCheck(context.dispatcher(), processor, divergenceAdvice);
         this.policy = policy;
         this.startsFromNow = startsFromNow;
     }

@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.Set;
 
 /** {@code ERECOVER PLAN|APPLY [lost-node ...]}: recovers the partitions that have no quorum. */
-public final class RecoverCommand extends ImmediateCommand {
+public final class PartitionRecoveryCommand extends ImmediateCommand {
     @Override
     protected void answer(Arguments request, Client client) {
         boolean isDryRun = request.text(1).equalsIgnoreCase("PLAN");

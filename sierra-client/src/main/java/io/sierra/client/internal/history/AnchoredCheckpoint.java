@@ -14,21 +14,21 @@ import java.util.UUID;
  * @param anchor the sequence or version of the hashed event; -1 if there is none
  * @param hash the anchor's {@link EventHash}
  */
-public record Checkpoint(long position, long anchor, int hash) {
-    public static final Checkpoint START = at(0);
+public record AnchoredCheckpoint(long position, long anchor, int hash) {
+    public static final AnchoredCheckpoint START = at(0);
 
     /** Returns a checkpoint without an anchor. */
-    public static Checkpoint at(long position) {
-        return new Checkpoint(position, /* anchor= */ -1, EventHash.UNKNOWN);
+    public static AnchoredCheckpoint at(long position) {
+        return new AnchoredCheckpoint(position, /* anchor= */ -1, EventHash.UNKNOWN);
     }
 
     /** Returns the checkpoint after an event in its partition. */
-    public static Checkpoint after(StoredEvent event) {
+    public static AnchoredCheckpoint after(StoredEvent event) {
         return START.advance(event.sequence() + 1, hashOf(event.id(), event.timestampMillis()));
     }
 
     /** Returns the checkpoint after an event in its stream. */
-    public static Checkpoint afterVersion(long version, UUID id) {
+    public static AnchoredCheckpoint afterVersion(long version, UUID id) {
         return START.advance(version + 1, hashInStream(id));
     }
 
@@ -42,18 +42,18 @@ public record Checkpoint(long position, long anchor, int hash) {
     }
 
     /** Moves to a position, and keeps the anchor if the preceding event's hash is unknown. */
-    public Checkpoint advance(long newPosition, int precedingHash) {
+    public AnchoredCheckpoint advance(long newPosition, int precedingHash) {
         return precedingHash == EventHash.UNKNOWN
                 ? withPosition(newPosition)
-                : new Checkpoint(newPosition, newPosition - 1, precedingHash);
+                : new AnchoredCheckpoint(newPosition, newPosition - 1, precedingHash);
     }
 
-    public Checkpoint withPosition(long newPosition) {
-        return new Checkpoint(newPosition, anchor, hash);
+    public AnchoredCheckpoint withPosition(long newPosition) {
+        return new AnchoredCheckpoint(newPosition, anchor, hash);
     }
 
     /** Combines the later position with the later anchor. */
-    public Checkpoint max(Checkpoint other) {
+    public AnchoredCheckpoint max(AnchoredCheckpoint other) {
         return (anchor >= other.anchor ? this : other)
                 .withPosition(Math.max(position, other.position));
     }
@@ -73,12 +73,12 @@ public record Checkpoint(long position, long anchor, int hash) {
      *
      * @throws NumberFormatException if the text is malformed
      */
-    public static Checkpoint parse(String text) {
+    public static AnchoredCheckpoint parse(String text) {
         String[] fields = text.split(":", -1);
         if (fields.length != 3) {
             return at(Long.parseLong(text));
         }
-        return new Checkpoint(
+        return new AnchoredCheckpoint(
                 Long.parseLong(fields[0]),
                 Long.parseLong(fields[1]),
                 Integer.parseUnsignedInt(fields[2], 16));

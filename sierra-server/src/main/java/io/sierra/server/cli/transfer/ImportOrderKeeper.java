@@ -16,7 +16,7 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /** Makes the feed replay the lines of an import in their order, and counts those that it cannot. */
-final class AppendOrder {
+final class ImportOrderKeeper {
     /** How many of a partition's last events are searched for an event that the feed delivers. */
     private static final int TAIL_EVENTS = 8;
 
@@ -37,7 +37,7 @@ final class AppendOrder {
     private boolean hasBegun;
     private boolean isSupported = true;
 
-    AppendOrder(ReconnectingClient link, KeyRule keyRule, ImportLog log) {
+    ImportOrderKeeper(ReconnectingClient link, KeyRule keyRule, ImportLog log) {
         this.link = link;
         this.keyRule = keyRule;
         this.log = log;

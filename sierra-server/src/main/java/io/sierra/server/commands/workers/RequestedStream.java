@@ -5,4 +5,4 @@ import io.sierra.server.commands.keys.EntryId;
 import org.jspecify.annotations.Nullable;
 
 /** A stream to read: pending entries after the id {@code after}, or new entries if null. */
-record StreamSource(StreamId stream, @Nullable EntryId after) {}
+record RequestedStream(StreamId stream, @Nullable EntryId after) {}

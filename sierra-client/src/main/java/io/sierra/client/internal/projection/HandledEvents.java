@@ -16,7 +16,7 @@ import java.util.TreeMap;
  * @param prefix the prefix of stream ids; empty for all streams
  * @param versions the newest schema version by event name; empty for all names and versions
  */
-public record EventSelection(String prefix, Map<String, Integer> versions) {
+public record HandledEvents(String prefix, Map<String, Integer> versions) {
     boolean selects(StoredEvent event) {
         return event.stream().startsWith(prefix) && selects(event.name()) && !skips(event);
     }
@@ -31,7 +31,7 @@ public record EventSelection(String prefix, Map<String, Integer> versions) {
     }
 
     /** Returns true if this selection includes every event and version that {@code other} does. */
-    boolean covers(EventSelection other) {
+    boolean covers(HandledEvents other) {
         if (!other.prefix.startsWith(prefix)) {
             return false;
         }
@@ -44,7 +44,7 @@ public record EventSelection(String prefix, Map<String, Integer> versions) {
         return versions.getOrDefault(event.getKey(), Integer.MIN_VALUE) >= event.getValue();
     }
 
-    static EventSelection parse(String line) {
+    static HandledEvents parse(String line) {
         String[] words = line.split(" ", -1);
         Map<String, Integer> versions = new HashMap<>();
         for (int i = 1; i < words.length; i++) {
@@ -52,7 +52,7 @@ public record EventSelection(String prefix, Map<String, Integer> versions) {
             versions.put(URLDecoder.decode(event[0], UTF_8), Integer.valueOf(event[1]));
         }
         String prefix = words[0].substring(0, words[0].length() - 1);
-        return new EventSelection(URLDecoder.decode(prefix, UTF_8), versions);
+        return new HandledEvents(URLDecoder.decode(prefix, UTF_8), versions);
     }
 
     /** Returns a line such as {@code order-* OrderPaid:1 OrderPlaced:2}, with URL-encoded names. */

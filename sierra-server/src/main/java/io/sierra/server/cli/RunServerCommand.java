@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** {@code sierradb} without a subcommand: runs the server until it receives a stop signal. */
-final class ServerCommand {
+final class RunServerCommand {
     private static final Logger LOG = LoggerFactory.getLogger("sierradb");
 
     /** A pseudo signal name with which the server requests its own restart. */
@@ -23,7 +23,7 @@ final class ServerCommand {
     private final ServerLauncher launcher;
     private final StopSignal stopSignal;
 
-    ServerCommand(Host host, ServerLauncher launcher, StopSignal stopSignal) {
+    RunServerCommand(Host host, ServerLauncher launcher, StopSignal stopSignal) {
         this.host = host;
         this.launcher = launcher;
         this.stopSignal = stopSignal;

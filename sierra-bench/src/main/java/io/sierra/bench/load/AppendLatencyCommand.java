@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "latency",
         description = "Append to reply and append to push, in microseconds: p50 p99 p99.9.")
-final class LatencyCommand implements Callable<Integer> {
+final class AppendLatencyCommand implements Callable<Integer> {
     private static final double WARM_UP = 0.2;
 
     @Option(names = "--port", required = true)
@@ -201,7 +201,10 @@ final class LatencyCommand implements Callable<Integer> {
 
     private void report(long[] replies, List<long[]> pushed) {
         long[] pushes =
-                pushed.stream().flatMapToLong(LatencyCommand::withoutWarmUp).sorted().toArray();
+                pushed.stream()
+                        .flatMapToLong(AppendLatencyCommand::withoutWarmUp)
+                        .sorted()
+                        .toArray();
         long[] answered = withoutWarmUp(replies).sorted().toArray();
         System.out.printf(
                 "%d appends/s, %d subscribers, %d to other streams: reply %s%s%n",

@@ -9,7 +9,7 @@ import picocli.CommandLine.Parameters;
 
 /** Measures subscription throughput by counting pushed events. */
 @Command(name = "follow", description = "Counts pushed events; prints events/s and MB/s.")
-final class SubscribeCommand implements Callable<Integer> {
+final class FollowThroughputCommand implements Callable<Integer> {
     @Option(names = "--port", required = true)
     int port;
 

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
         },
         exitCodeList = {"0:Success.", "1:The command failed.", "2:Invalid usage."},
         footer = "  sierradb cluster keys /etc/sierradb/cluster.keys")
-final class KeysCommand extends ToolCommand {
+final class ClusterKeysCommand extends ToolCommand {
     @Parameters(
             paramLabel = "FILE",
             description = "Path of the new key file. The file must not exist.")
