@@ -7,7 +7,6 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.connection.ClientConnection;
-import io.sierra.server.connection.Completion;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.ReadFailures;
@@ -24,18 +23,15 @@ import org.jspecify.annotations.Nullable;
  * key.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
-final class BracedKeyCheck implements Completion {
+final class BracedKeyCheck implements Precheck {
     private static final int UUID_LENGTH = 36;
 
-    private final ClientConnection connection;
     private boolean isRunning = true;
 
     /** Reaches the event loop through the completion queue. */
     private @Nullable String refusal;
 
-    private BracedKeyCheck(ClientConnection connection) {
-        this.connection = connection;
-    }
+    private BracedKeyCheck() {}
 
     /** Returns the stream that needs the check, or null. */
     static @Nullable StreamId ambiguousStream(Command.Write write, Arguments words) {
@@ -59,15 +55,15 @@ final class BracedKeyCheck implements Completion {
         return null;
     }
 
-    /** Starts the check, which wakes the connection when it ends. */
+    /** Starts the check on a virtual thread. */
     static BracedKeyCheck start(
             StreamId stream, PartitionKey key, Node node, ClientConnection connection) {
-        BracedKeyCheck check = new BracedKeyCheck(connection);
-        Thread.startVirtualThread(() -> check.run(stream, key, node));
+        BracedKeyCheck check = new BracedKeyCheck();
+        Thread.startVirtualThread(() -> check.run(stream, key, node, connection));
         return check;
     }
 
-    private void run(StreamId stream, PartitionKey key, Node node) {
+    private void run(StreamId stream, PartitionKey key, Node node, ClientConnection connection) {
         PartitionKey usual = stream.defaultPartitionKey();
         try {
             if (node.reader().streamVersion(stream, key, latestEnd(key, node)) < 0
@@ -81,8 +77,7 @@ final class BracedKeyCheck implements Completion {
         } catch (IOException e) {
             refusal = new RefusedException(ReadFailures.of(e)).text();
         } finally {
-            connection.completions().completed(this);
-            connection.completions().flush();
+            connection.resumeAfter(() -> isRunning = false);
         }
     }
 
@@ -95,29 +90,16 @@ final class BracedKeyCheck implements Completion {
         return node.reader().watermark(partitionId);
     }
 
-    boolean isRunning() {
+    @Override
+    public boolean isRunning() {
         return isRunning;
     }
 
-    void requirePassed() {
+    @Override
+    public void requirePassed() {
         String error = refusal;
         if (error != null) {
             throw new RefusedException(error);
         }
-    }
-
-    @Override
-    public void onEventLoop() {
-        isRunning = false;
-    }
-
-    @Override
-    public int heldBytes() {
-        return 0;
-    }
-
-    @Override
-    public ClientConnection connection() {
-        return connection;
     }
 }

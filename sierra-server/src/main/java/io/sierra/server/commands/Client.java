@@ -49,25 +49,26 @@ public final class Client implements RequestHandler {
     private final FrontEnd frontEnd;
     private final CommandAuthorizer authorizer;
     private final AsyncCommand async;
-    private final LatestPositionWaiter latest;
-
-    /** The check that the deferred append waits for, or null. */
-    private @Nullable BracedKeyCheck keyCheck;
-
     private final Transaction transaction;
 
     /** The state of the command families, indexed by kind; an element is null until first used. */
     private final @Nullable ClientState[] states = new ClientState[Kind.values().length];
 
-    /** A request that is waiting for earlier requests, or for the position of LATEST. */
-    private @Nullable Arguments deferred;
-
-    /** Returns true while the deferred request must keep waiting. */
-    private BooleanSupplier waitCondition = Client::never;
+    private @Nullable DeferredRequest deferred;
 
     private @Nullable KnownCommand current;
 
     private boolean answersLater;
+
+    /**
+     * A request that cannot run yet, and blocks all later requests. When the wait ends, the request
+     * is authorized and parsed again, and may be deferred again for another reason.
+     *
+     * @param mustWait returns true until the wait ends
+     * @param precheck the lookup that was started for the request, or null
+     */
+    private record DeferredRequest(
+            Arguments words, BooleanSupplier mustWait, @Nullable Precheck precheck) {}
 
     Client(Commands commands, ClientConnection connection, FrontEnd frontEnd) {
         this.commands = commands;
@@ -75,7 +76,6 @@ public final class Client implements RequestHandler {
         this.frontEnd = frontEnd;
         this.authorizer = new CommandAuthorizer(this);
         this.async = new AsyncCommand(this);
-        this.latest = new LatestPositionWaiter(frontEnd.node(), connection);
         this.transaction = new Transaction(this);
     }
 
@@ -178,6 +178,11 @@ public final class Client implements RequestHandler {
 
     @Override
     public void handle(Arguments request) {
+        handle(request, /* finished= */ null);
+    }
+
+    /** Handles a new request, or a deferred request whose precheck, if any, has finished. */
+    private void handle(Arguments request, @Nullable Precheck finished) {
         CommandEntry command = null;
         try {
             command = commandOf(request);
@@ -187,7 +192,7 @@ public final class Client implements RequestHandler {
             reserveMemory(command);
             requireAllowedInCurrentMode(command, request);
             session().onCommand(command);
-            handle(command, request, commands.parse(command, request, this));
+            dispatch(command, request, commands.parse(command, request, this), finished);
         } catch (RefusedException e) {
             reject(command, e.text());
         }
@@ -236,7 +241,8 @@ public final class Client implements RequestHandler {
         }
     }
 
-    private void handle(CommandEntry command, Arguments words, Request parsed) {
+    private void dispatch(
+            CommandEntry command, Arguments words, Request parsed, @Nullable Precheck finished) {
         Request request = parsed;
         User limits = access().limits();
         if (limits != null && parsed instanceof Read read) {
@@ -246,8 +252,9 @@ public final class Client implements RequestHandler {
             if (refusal != null) {
                 throw new RefusedException(refusal);
             }
-            if (waitsForKeyCheck(write, words)) {
-                deferred = words;
+            if (finished != null) {
+                finished.requirePassed();
+            } else if (defersForKeyCheck(write, words)) {
                 return;
             }
         }
@@ -257,30 +264,49 @@ public final class Client implements RequestHandler {
             reply().simple("QUEUED");
             return;
         }
-        waitCondition = waitConditionOf(request);
-        if (waitCondition.getAsBoolean()) {
-            deferred = words;
+        BooleanSupplier mustWait = waitConditionOf(request);
+        if (mustWait.getAsBoolean()) {
+            deferred = new DeferredRequest(words, mustWait, finished);
             return;
         }
-        if (request instanceof Request.Follow) {
+        if (request instanceof Request.Follow follow) {
+            if (finished == null && defersForLatest(follow, words)) {
+                return;
+            }
             requireMemory();
         }
         run(command, request, /* stored= */ null);
     }
 
-    private boolean waitsForKeyCheck(Command.Write write, Arguments words) {
-        if (keyCheck != null) {
-            keyCheck.requirePassed();
+    /** Defers an append that needs a {@link BracedKeyCheck}, and returns true if so. */
+    private boolean defersForKeyCheck(Command.Write write, Arguments words) {
+        StreamId stream = BracedKeyCheck.ambiguousStream(write, words);
+        if (stream == null) {
             return false;
         }
-        StreamId stream = BracedKeyCheck.ambiguousStream(write, words);
-        if (stream != null && connection.hasAppends()) {
-            waitCondition = connection::hasAppends; // an earlier append may create the stream
-        } else if (stream != null) {
-            keyCheck = BracedKeyCheck.start(stream, write.partitionKey(), node(), connection);
-            waitCondition = keyCheck::isRunning;
+        if (connection.hasAppends()) { // an earlier append may create the stream
+            deferred = new DeferredRequest(words, connection::hasAppends, /* precheck= */ null);
+        } else {
+            defer(words, BracedKeyCheck.start(stream, write.partitionKey(), node(), connection));
         }
-        return stream != null;
+        return true;
+    }
+
+    /** Defers a request that needs a {@link LatestPositionWaiter}, and returns true if so. */
+    private boolean defersForLatest(Request.Follow follow, Arguments words) {
+        if (node().seesLatest()) {
+            return false;
+        }
+        int[] partitionIds = follow.latest().get().toArray();
+        if (partitionIds.length == 0) {
+            return false;
+        }
+        defer(words, LatestPositionWaiter.start(partitionIds, node(), connection));
+        return true;
+    }
+
+    private void defer(Arguments words, Precheck precheck) {
+        deferred = new DeferredRequest(words, precheck::isRunning, precheck);
     }
 
     private void requireMemory() {
@@ -289,7 +315,7 @@ public final class Client implements RequestHandler {
         }
     }
 
-    /** Returns a condition that is true for as long as the request must wait. */
+    /** Returns a condition that is true while the request must wait for earlier requests. */
     private BooleanSupplier waitConditionOf(Request request) {
         return switch (request) {
             case Request.Now now -> now.mustWait();
@@ -298,10 +324,7 @@ public final class Client implements RequestHandler {
                             ? waitConditionOfAppend(hasClientEventIds(write))
                             : Client::never;
             case Read read -> read.isOfOneInstant() ? connection::hasAppends : Client::never;
-            case Request.Follow follow ->
-                    hasRequestsUnderWay() || latest.isReached(follow.latest())
-                            ? this::hasRequestsUnderWay
-                            : latest::isSearching;
+            case Request.Follow _ -> this::hasRequestsUnderWay;
         };
     }
 
@@ -421,15 +444,12 @@ public final class Client implements RequestHandler {
         if (async.isPending()) {
             return async.finish();
         }
-        Arguments request = deferred;
-        if (request == null || waitCondition.getAsBoolean()) {
+        DeferredRequest request = deferred;
+        if (request == null || request.mustWait().getAsBoolean()) {
             return false;
         }
         deferred = null;
-        handle(request);
-        if (deferred == null) {
-            keyCheck = null;
-        }
+        handle(request.words(), request.precheck());
         return true;
     }
 
@@ -447,8 +467,6 @@ public final class Client implements RequestHandler {
     public boolean dropRequest() {
         boolean had = keepsRequest();
         deferred = null;
-        keyCheck = null;
-        latest.drop();
         async.drop();
         return had;
     }

@@ -12,6 +12,7 @@ import io.netty.channel.SingleThreadEventLoop;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.transport.SendRound;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
@@ -150,6 +151,30 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     /** Returns the queue through which other threads pass results to the event loop. */
     public CompletionQueue completions() {
         return completions;
+    }
+
+    /**
+     * Runs a step on the event loop, and then resumes the requests and replies that were waiting.
+     * May be called from any thread. The step never runs inline, and also runs after a disconnect.
+     */
+    @Internal
+    public void resumeAfter(Runnable step) {
+        resumeAfter(/* heldBytes= */ 0, step);
+    }
+
+    /** Like {@link #resumeAfter(Runnable)}, for a step that holds memory until it has run. */
+    @Internal
+    public void resumeAfter(int heldBytes, Runnable step) {
+        completions.completed(new Step(this, heldBytes, step));
+        completions.flush();
+    }
+
+    private record Step(ClientConnection connection, int heldBytes, Runnable action)
+            implements Completion {
+        @Override
+        public void onEventLoop() {
+            action.run();
+        }
     }
 
     public EventLoop eventLoop() {
@@ -313,10 +338,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (asksLeader) {
             node.readIndex(
                     partitionId,
-                    (end, unknown) -> {
-                        completions.completed(new ReadIndexCompletion(read, end, unknown));
-                        completions.flush();
-                    });
+                    (end, unknown) -> resumeAfter(() -> sequencer.release(read, end, unknown)));
         }
         return null;
     }
@@ -377,10 +399,6 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         // The remaining commands of a transaction are timed from here.
         startNanos = record(append.knownCommand(), append.startNanos(), failed, append.request());
         sequencer.onAppendDone();
-    }
-
-    void onReadReleased() {
-        sequencer.onReleased();
     }
 
     void onReadDone(PendingRead read) {

@@ -2,6 +2,7 @@ package io.sierra.server.connection;
 
 import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.AppendResult.Refused;
+import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -64,7 +65,9 @@ final class ReadSequencer {
         }
     }
 
-    void onReleased() {
+    /** Applies the leader's read index, or the failure to get it, to a held read. */
+    void release(PendingRead read, long end, @Nullable Failure failure) {
+        read.release(end, failure);
         heldReads--;
         releaseReads();
     }

@@ -8,7 +8,6 @@ import io.sierra.server.commands.workers.StreamReadCall.Mode;
 import io.sierra.server.commands.workers.StreamReadCall.Probed;
 import io.sierra.server.commands.workers.StreamReadCall.Result;
 import io.sierra.server.connection.ClientConnection;
-import io.sierra.server.connection.Completion;
 import io.sierra.server.connection.FrontEnd;
 import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.RespVersion;
@@ -116,7 +115,7 @@ final class ReadGroupExecution {
             try {
                 empty.or(groups.findEmpty(streams, probe));
             } finally {
-                post(/* heldBytes= */ 0, () -> probeAllBut(empty));
+                connection.resumeAfter(() -> probeAllBut(empty));
             }
         });
     }
@@ -166,14 +165,9 @@ final class ReadGroupExecution {
 
     /** Posts a result to the event loop. May be called from any thread. */
     private void post(int index, Result result) {
-        post(
+        connection.resumeAfter(
                 result instanceof Delivered(Frames entries) ? entries.heldBytes() : 0,
                 () -> onResult(index, result));
-    }
-
-    private void post(int heldBytes, Runnable step) {
-        connection.completions().completed(new StepCompletion(connection, heldBytes, step));
-        connection.completions().flush();
     }
 
     private void onResult(int index, Result result) {
@@ -304,13 +298,5 @@ final class ReadGroupExecution {
             }
         }
         return frames;
-    }
-
-    private record StepCompletion(ClientConnection connection, int heldBytes, Runnable step)
-            implements Completion {
-        @Override
-        public void onEventLoop() {
-            step.run();
-        }
     }
 }
