@@ -17,7 +17,6 @@ import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.info.LoopMetrics;
-import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.Frames;
@@ -29,9 +28,6 @@ import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,8 +36,9 @@ import org.slf4j.LoggerFactory;
  * The Netty handler of one client connection. Executes pipelined requests concurrently, and sends
  * the replies in request order.
  *
- * <p>Stops reading from the socket while too many requests are in flight or too much output is
- * unsent. This back-pressure bounds the memory per client.
+ * <p>This class owns the connection's lifecycle and its request loop. {@link BackPressure} decides
+ * when the loop stops reading, {@link ReadSequencer} when a read may start, and {@link ReplyQueue}
+ * when a reply may be sent.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class ClientConnection extends ChannelInboundHandlerAdapter {
@@ -56,9 +53,6 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
      */
     private static final int BLOCKED_READ_AHEAD_BYTES = 16 << 10;
 
-    /** Delay before the next piece of a reply is submitted again to a full read queue. */
-    private static final long PIECE_RETRY_MILLIS = 10;
-
     private final FrontEnd frontEnd;
     private final Channel channel;
     private final CompletionQueue completions;
@@ -69,20 +63,12 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     private final ReplyQueue replies;
     private final ReadSequencer sequencer;
     private final ReadDispatcher reads;
-    private final InFlightLimiter inFlight;
-    private long queuedCommandBytes;
+    private final BackPressure backPressure;
     private final RequestHandler handler;
     private final MemoryBudget.ConnectionUsage memory;
     private final OutputBufferMonitor unsent;
     private final PushFlow pushFlow;
-
-    /** The {@link System#nanoTime} at which the current command started. */
-    private long startNanos;
-
-    private final SlowLogRecorder slowLogRecorder;
-
-    /** True while back-pressure suspends request processing. */
-    private boolean stalled;
+    private final CommandRecorder recorder;
 
     /** True if no more requests are accepted, and the connection closes after the last reply. */
     private boolean closing;
@@ -98,7 +84,10 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     private boolean closed;
     private boolean processingInput;
     private boolean touched;
-    private boolean errorReplied;
+
+    /** The memory used by the queued command that EXEC is running, or 0. */
+    private long queuedCommandBytes;
+
     private boolean isTransactionCommitted;
 
     ClientConnection(
@@ -128,11 +117,14 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
                         replies,
                         metrics,
                         completions.pacer());
-        this.inFlight = new InFlightLimiter(options);
+        this.backPressure = new BackPressure(options, channel, replies, frontEnd.memory());
         this.unsent = new OutputBufferMonitor(channel, options, this::updateMemoryUsage);
-        this.slowLogRecorder =
-                new SlowLogRecorder(
-                        frontEnd.slowLog(), session, () -> textOf(channel.remoteAddress()));
+        this.recorder =
+                new CommandRecorder(
+                        metrics,
+                        frontEnd.slowLog(),
+                        session,
+                        () -> textOf(channel.remoteAddress()));
         this.handler = frontEnd.commands().handlerOf(this, frontEnd);
     }
 
@@ -146,6 +138,10 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     RequestHandler handler() {
         return handler;
+    }
+
+    ReadDispatcher reads() {
+        return reads;
     }
 
     /** Returns the queue through which other threads pass results to the event loop. */
@@ -230,12 +226,12 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     long startNanos() {
-        return startNanos;
+        return recorder.startNanos();
     }
 
     /** Returns the part of the current request that the slow log would show. */
     @Nullable Arguments request() {
-        return slowLogRecorder.current();
+        return recorder.request();
     }
 
     /** Returns the writer for a synchronous reply to the current command. */
@@ -255,7 +251,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     /** Sends an error reply. {@code text} starts with the error code. */
     public void replyError(String text) {
-        errorReplied = true;
+        recorder.onErrorReply();
         String replyText = isTransactionCommitted ? ErrorReplies.besideStored(text) : text;
         frontEnd.metrics().onError(replyText);
         reply().error(replyText);
@@ -279,7 +275,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
             refusal = frontEnd.node().offer(append);
         }
         if (refusal == null) {
-            inFlight.add(append.lengthBytes());
+            backPressure.onSubmitted(append.lengthBytes());
             sequencer.onAppend(append);
             replies.add(append);
         }
@@ -307,46 +303,21 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     public @Nullable Failure read(KnownCommand command, Read request, @Nullable Appended hidden) {
         Node node = frontEnd.node();
         int partitionId = request.partitionIn(node);
-        boolean isSinglePartition = partitionId != Read.ANY_PARTITION;
-        Failure failure = isSinglePartition ? node.failureOf(partitionId) : null;
-        if (failure == null
-                && (request.isOfOneInstant() || (!isSinglePartition && node.fence() != null))) {
-            failure =
-                    PartitionEnds.unknown(node)
-                            .mapToObj(Failure.PartitionUnreachable::new)
-                            .findFirst()
-                            .orElse(null);
-        }
+        Failure failure = ReadAdmission.failureOf(request, partitionId, node);
         if (failure != null) {
             return failure;
         }
         PendingRead read = new PendingRead(this, command, request, partitionId);
-        if (request.isOfOneInstant()) {
-            read.setWatermarks(
-                    IntStream.range(0, node.partitioning().partitionCount())
-                            .mapToLong(id -> visibleEnd(id, hidden))
-                            .toArray());
-        }
-        boolean isEndKnown = hidden != null && hidden.partitionId() == partitionId;
-        boolean asksLeader = !isEndKnown && request.isAboutLatest() && !node.seesLatest();
-        if (asksLeader) {
-            read.hold();
-        }
-        inFlight.add(read.requestBytes());
+        ReadAdmission.setVisibility(read, hidden, node);
+        backPressure.onSubmitted(read.requestBytes());
         replies.add(read);
-        reads.onRead(read, isSinglePartition ? visibleEnd(partitionId, hidden) : 0);
-        if (asksLeader) {
+        reads.onRead(read);
+        if (read.isHeld()) {
             node.readIndex(
                     partitionId,
                     (end, unknown) -> resumeAfter(() -> sequencer.release(read, end, unknown)));
         }
         return null;
-    }
-
-    private long visibleEnd(int partitionId, @Nullable Appended hidden) {
-        return hidden != null && hidden.partitionId() == partitionId
-                ? hidden.firstPartitionSequence()
-                : frontEnd.node().reader().watermark(partitionId);
     }
 
     /** Reserves a position in the reply order for a reply that is not ready yet. */
@@ -386,7 +357,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     void onAppendDone(PendingAppend append) {
-        inFlight.remove(append.lengthBytes());
+        backPressure.onDone(append.lengthBytes());
         if (replies.isStreaming()) { // the events stay in memory until the client reads on
             append.block();
             replies.onBlocked(append);
@@ -397,47 +368,22 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
             frontEnd.metrics().onError(append.errorText(failure));
         }
         // The remaining commands of a transaction are timed from here.
-        startNanos = record(append.knownCommand(), append.startNanos(), failed, append.request());
+        recorder.startAt(
+                recorder.record(
+                        append.knownCommand(), append.startNanos(), failed, append.request()));
         sequencer.onAppendDone();
     }
 
     void onReadDone(PendingRead read) {
-        if (read.isPartlySent()) {
-            onPieceDone(read);
-            return;
-        }
-        inFlight.remove(read.requestBytes());
-        Frames encoded = read.reply();
-        reads.onDone(read, encoded == null ? 0 : encoded.heldBytes());
-        onEncoded(read);
-    }
-
-    /** Submits the read of the next piece of a reply, unless the connection is closed. */
-    void readNextPiece(PendingRead read) {
-        if (channel.isActive()) {
-            frontEnd.readers().submit(List.of(read));
-        }
-    }
-
-    private void onPieceDone(PendingRead read) {
-        Frames piece = read.reply();
-        if (closed) {
+        if (!read.isPartlySent()) {
+            backPressure.onDone(read.requestBytes());
+            reads.onDone(read, read.heldBytes());
+            onEncoded(read);
+        } else if (closed) {
             read.discard();
-        } else if (piece != null) {
-            replies.onEncoded(piece);
-        } else if (ReaderPool.FULL.equals(read.error())) {
-            var _ = read.reopen();
-            var _ =
-                    eventLoop()
-                            .schedule(
-                                    () -> readNextPiece(read),
-                                    PIECE_RETRY_MILLIS,
-                                    TimeUnit.MILLISECONDS);
+        } else {
+            reads.onPieceDone(read);
         }
-    }
-
-    void onLastPieceWritten() {
-        reads.onLastPieceWritten();
     }
 
     /** Called when another thread has finished encoding a reply. */
@@ -447,7 +393,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (error != null) {
             frontEnd.metrics().onError(error);
         }
-        record(reply.command(), reply.startNanos(), error != null, reply.request());
+        recorder.record(reply.command(), reply.startNanos(), error != null, reply.request());
         if (closed) {
             reply.discard();
         } else if (encoded != null) {
@@ -599,9 +545,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     /** Dispatches reads, processes buffered requests, and flushes the replies that are ready. */
     private void resume() {
         dispatchReads();
-        if (stalled && mayResume()) {
-            stalled = false;
-        }
+        backPressure.tryResume();
         processInput();
         send();
     }
@@ -620,7 +564,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         processingInput = true;
-        startNanos = System.nanoTime();
+        recorder.startAt(System.nanoTime());
         try {
             do {
                 processRequests();
@@ -631,7 +575,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         input.trim();
         if (!inputEnded && channel.isOpen()) {
             // After end of input the socket is no longer polled, and enabling reads would fail.
-            channel.config().setAutoRead(!stalled && !isBlockedReadAheadFull());
+            channel.config().setAutoRead(!backPressure.isStalled() && !isBlockedReadAheadFull());
         }
     }
 
@@ -665,8 +609,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (request == null) {
             return false;
         }
-        errorReplied = false;
-        slowLogRecorder.begin(request);
+        recorder.onRequest(request);
         handler.handle(request);
         endRequest();
         return true;
@@ -675,7 +618,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     /** Releases the request unless it is deferred. Pending replies keep their own reference. */
     private void endRequest() {
         if (!handler.keepsRequest()) {
-            slowLogRecorder.end();
+            recorder.setRequest(null);
         }
     }
 
@@ -687,17 +630,13 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         for (int i = 0; i < count; i++) {
             replies.immediate(PingFrame.PONG);
         }
-        long end = System.nanoTime();
-        metrics.onFinished(frontEnd.commands().ping().index(), count, (end - startNanos) / count);
-        slowLogRecorder.onPings((end - startNanos) / count);
-        startNanos = end;
+        recorder.onPings(frontEnd.commands().ping(), count);
         return true;
     }
 
     /** Records the metrics of a command that has been answered. */
     public void onAnswered(KnownCommand command) {
-        startNanos = record(command, startNanos, errorReplied, slowLogRecorder.current());
-        errorReplied = false;
+        recorder.onAnswered(command);
     }
 
     /**
@@ -708,16 +647,12 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     public void onQueuedCommand(@Nullable Arguments request, boolean afterStoring) {
         queuedCommandBytes = request == null ? 0 : request.heldBytes();
         isTransactionCommitted = afterStoring;
-        if (request == null) {
-            slowLogRecorder.end();
-        } else {
-            slowLogRecorder.begin(request);
-        }
+        recorder.setRequest(request);
     }
 
     /** Records the metrics of an append in a transaction. The slow log shows only the EXEC. */
     public void onAppended(KnownCommand command, long sinceNanos) {
-        record(command, sinceNanos, /* failed= */ false, /* request= */ null);
+        recorder.record(command, sinceNanos, /* failed= */ false, /* words= */ null);
     }
 
     /** Counts a command that was rejected before execution, or is unknown (null). */
@@ -729,39 +664,12 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private long record(
-            KnownCommand command, long sinceNanos, boolean failed, @Nullable Arguments request) {
-        long end = System.nanoTime();
-        metrics.onFinished(command.index(), end - sinceNanos, failed);
-        slowLogRecorder.onFinished(command, end - sinceNanos, request);
-        return end;
-    }
-
     private boolean canProcessInput() {
         if (closing) {
-            // Requests are now discarded, but WebSocket pings still produce output.
-            stalled = !channel.isWritable();
+            backPressure.limitOutputOnly();
             return false;
         }
-        if (stalled) {
-            return false;
-        }
-        if (!channel.isWritable()) {
-            replies.flush();
-        }
-        stalled =
-                !inFlight.hasRoom()
-                        || !channel.isWritable()
-                        || (inFlight.bytes() > 0 && frontEnd.memory().isExceeded())
-                        || replies.blockedBytes() >= frontEnd.options().outputHighBytes();
-        return !stalled;
-    }
-
-    /** Returns true if in-flight requests and unsent output are low enough to resume reading. */
-    private boolean mayResume() {
-        return inFlight.isHalfEmpty()
-                && channel.isWritable()
-                && replies.blockedBytes() <= frontEnd.options().outputLowBytes();
+        return backPressure.admitsRequest();
     }
 
     /** Reports memory use to the budget, and closes the connection if that is exceeded. */
@@ -775,7 +683,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         long output = unsent.lengthBytes() + replies.blockedBytes() + replies.streamedBytes();
         long unread = Math.max(0, output - pushed);
         long unfinished = input.heldBytes() + (handler.keepsRequest() ? requestBytes() : 0);
-        long otherBytes = inFlight.bytes() + pushed + handler.heldBytes();
+        long otherBytes = backPressure.inFlightBytes() + pushed + handler.heldBytes();
         if (memory.hold(unread + unfinished, otherBytes) && !closing) {
             onMemoryExceeded(unread > unfinished);
         } else {
@@ -812,7 +720,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         replies.flush();
         metrics.onOutput(replies.takeOutputBytes());
         updateMemoryUsage();
-        boolean finished = closing || (inputEnded && !stalled);
+        boolean finished = closing || (inputEnded && !backPressure.isStalled());
         if (finished && !closed && replies.isEmpty() && !handler.keepsRequest()) {
             channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
         }

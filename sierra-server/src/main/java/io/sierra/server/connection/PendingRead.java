@@ -155,11 +155,11 @@ final class PendingRead extends EncodedReply {
                     Objects.requireNonNull(reopen()),
                     gapIndex,
                     this,
-                    () -> connection().readNextPiece(this));
+                    () -> connection().reads().readNextPiece(this));
         } else {
             super.writeTo(out);
             if (isPartlySent) {
-                connection().onLastPieceWritten();
+                connection().reads().onLastPieceWritten();
             }
         }
     }

@@ -2,9 +2,11 @@ package io.sierra.server.connection;
 
 import io.netty.channel.Channel;
 import io.sierra.server.info.LoopMetrics;
+import io.sierra.server.resp.Frames;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 final class ReadDispatcher {
     /** Maximum number of concurrently executing reads per connection. */
     private static final int MAX_RUNNING = 32;
+
+    /** Delay before the next piece of a reply is submitted again to a full read queue. */
+    private static final long PIECE_RETRY_MILLIS = 10;
 
     private final ReaderPool readers;
     private final ReadSequencer sequencer;
@@ -54,13 +59,13 @@ final class ReadDispatcher {
         this.expectedPageBytes = options.pageBytes();
     }
 
-    void onRead(PendingRead read, long watermark) {
+    void onRead(PendingRead read) {
         unfinished++;
         unfinishedLists += read.read() instanceof Read.Listing ? 1 : 0;
         if (read.read().eventId() != null) {
             unfinishedEventReads++;
         }
-        sequencer.onRead(read, watermark);
+        sequencer.onRead(read);
     }
 
     /** Submits the reads that may start. Returns true if a read completed inline. */
@@ -142,6 +147,29 @@ final class ReadDispatcher {
         }
         if (read.read().eventId() != null) {
             unfinishedEventReads--;
+        }
+    }
+
+    /** Submits the read of the next piece of a reply, unless the connection is closed. */
+    void readNextPiece(PendingRead read) {
+        if (channel.isActive()) {
+            readers.submit(List.of(read));
+        }
+    }
+
+    /** Queues a piece that has been read, or reads it again if the read queue was full. */
+    void onPieceDone(PendingRead read) {
+        Frames piece = read.reply();
+        if (piece != null) {
+            replies.onEncoded(piece);
+        } else if (ReaderPool.FULL.equals(read.error())) {
+            var _ = read.reopen();
+            var _ =
+                    channel.eventLoop()
+                            .schedule(
+                                    () -> readNextPiece(read),
+                                    PIECE_RETRY_MILLIS,
+                                    TimeUnit.MILLISECONDS);
         }
     }
 

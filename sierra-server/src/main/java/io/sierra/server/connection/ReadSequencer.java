@@ -53,9 +53,8 @@ final class ReadSequencer {
         appends.add(append);
     }
 
-    /** Adds a parsed read, with the current watermark of its partition. */
-    void onRead(PendingRead read, long watermark) {
-        read.raiseWatermark(watermark);
+    /** Adds a parsed read, which has the current watermark of its partition. */
+    void onRead(PendingRead read) {
         heldReads += read.isHeld() ? 1 : 0;
         if (appends.isEmpty() && !read.isHeld()) {
             ready.add(read);

@@ -6,8 +6,8 @@
  * Appends go to buckets, and reads to the {@link ReaderPool}. Results return through the {@link
  * CompletionQueue}, and the {@link ReplyQueue} sends them in request order.
  *
- * <p>{@link InFlightLimiter} and {@link OutputBufferMonitor} bound the memory of one connection,
- * and the {@link MemoryBudget} bounds the total.
+ * <p>{@link BackPressure} bounds the memory of one connection, and the {@link MemoryBudget} bounds
+ * the total. The {@link CommandRecorder} times commands for the metrics and the slow log.
  */
 @NullMarked
 package io.sierra.server.connection;
