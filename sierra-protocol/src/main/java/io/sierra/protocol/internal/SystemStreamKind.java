@@ -15,7 +15,10 @@ public enum SystemStreamKind {
     /** Read models need tombstones, so no reader omits them. */
     ERASED("$erased", List.of("StreamErased", "StreamTrimmed", "PrefixExpired")),
     USERS("$users", List.of("UserSet", "UserDeleted"), Reader.FEED, Reader.GROUP, Reader.EXPORT),
-    RETENTION("$retention", List.of("RuleSet", "RuleRemoved", "RetentionEnabled"), Reader.FEED),
+    RETENTION(
+            "$retention",
+            List.of("RuleSet", "RuleRemoved", "RetentionEnabled", "GoneCounted"),
+            Reader.FEED),
     GROUP(
             SystemStreamKind.GROUP_PREFIX,
             List.of("GroupChanged", "GroupDeleted"),

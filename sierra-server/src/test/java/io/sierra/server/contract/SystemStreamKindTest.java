@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.client.EventName;
 import io.sierra.client.EventTypes;
+import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.JacksonCodec;
+import io.sierra.client.Recorded;
 import io.sierra.client.SierraClient;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.internal.SystemStreamKind.Reader;
@@ -58,6 +60,9 @@ class SystemStreamKindTest {
     @EventName("RuleSet")
     record RuleSet() implements Event {}
 
+    @EventName("GoneCounted")
+    record GoneCounted() implements Event {}
+
     @EventName("GroupChanged")
     record GroupChanged() implements Event {}
 
@@ -78,13 +83,7 @@ class SystemStreamKindTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException {
-        server =
-                RealServer.with(
-                        StoreOptions.defaults()
-                                .withPartitioning(1, 1)
-                                .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES),
-                        directory,
-                        _ -> {});
+        server = startServer(directory);
         client = server.connect();
         for (String command :
                 List.of(
@@ -104,6 +103,19 @@ class SystemStreamKindTest {
                         "EAPPEND last Last {}")) {
             assertThat(call(command)).as(command).doesNotStartWith("-");
         }
+    }
+
+    private static RealServer startServer(Path directory) throws IOException {
+        return RealServer.with(
+                StoreOptions.defaults()
+                        .withPartitioning(1, 1)
+                        .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES),
+                directory,
+                _ -> {});
+    }
+
+    private static SierraClient javaClientOf(RealServer node) {
+        return SierraClient.builder().nodes("127.0.0.1:" + node.address().getPort()).connect();
     }
 
     private static void assertKinds(String output, @Nullable Reader reader) {
@@ -152,8 +164,7 @@ class SystemStreamKindTest {
 
     @Test
     void typedConsumers_skipRecordsUnlessTheyNameTheStream() throws Exception {
-        try (SierraClient java =
-                SierraClient.builder().nodes("127.0.0.1:" + server.address().getPort()).connect()) {
+        try (SierraClient java = javaClientOf(server)) {
             var events =
                     java.store(EventTypes.of(Event.class, new JacksonCodec(new ObjectMapper())));
             List<String> followed = new CopyOnWriteArrayList<>();
@@ -171,6 +182,47 @@ class SystemStreamKindTest {
                     .anyMatch(event -> event.stream().equals("$users"));
             assertThatThrownBy(events.follow().streamsWithPrefix("$users").start(_ -> {})::join)
                     .hasStackTraceContaining("$users");
+        }
+    }
+
+    @Test
+    void typedRead_skipsTheCountsOfExpiredEvents(@TempDir Path directory) throws Exception {
+        try (RealServer own = startServer(directory);
+                RespClient admin = own.connect();
+                SierraClient java = javaClientOf(own)) {
+            for (int i = 0; i < 20; i++) {
+                admin.call("EAPPEND", "capped", "Last", "{}");
+            }
+            admin.call("ERETAIN", "capped", "EVENTS", "1");
+            String poll = "EPREAD BLOCK 30000 NAMES 1 GoneCounted PARTITIONS 0 0";
+            assertThat(admin.call(poll.split(" "))).contains("GoneCounted");
+            var events =
+                    java.store(EventTypes.of(Event.class, new JacksonCodec(new ObjectMapper())));
+
+            assertThat(events.readPartition(0))
+                    .extracting(Recorded::stream)
+                    .containsExactly("capped");
+        }
+    }
+
+    @Test
+    void strictProcessor_stopsAtATrimOfAnOrdinaryDeadlineStream(@TempDir Path directory)
+            throws Exception {
+        try (RealServer own = startServer(directory);
+                RespClient admin = own.connect();
+                SierraClient java = javaClientOf(own)) {
+            admin.call("EAPPEND", "$deadline-report", "Last", "{}");
+            admin.call("EAPPEND", "$deadline-report", "Last", "{}");
+            assertThat(admin.call("ETRIM", "$deadline-report", "KEEP", "1")).doesNotStartWith("-");
+            var events =
+                    java.store(EventTypes.of(Event.class, new JacksonCodec(new ObjectMapper())));
+
+            try (var strict =
+                    events.processor("strict", 1).failOnExpiredEvents().forEach(_ -> {})) {
+                assertThatThrownBy(strict::join)
+                        .isInstanceOf(ExpiredEventsException.class)
+                        .hasMessageContaining("stream $deadline-report");
+            }
         }
     }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.client.internal.codec.MetadataJsonCodec;
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.internal.SystemStreamKind;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -110,16 +111,24 @@ final class ExpiryDetector {
         return Long.parseLong(fields.getOrDefault(name, "-1"));
     }
 
-    /** Returns false also for system streams and snapshots, which are trimmed routinely. */
+    /**
+     * Returns false also for system streams and snapshots, which are trimmed routinely. Deadline
+     * records expire only by prefix, so a trimmed stream with their prefix is an application's.
+     */
     private boolean isSelected(String stream) {
-        return stream.startsWith(prefix) && !stream.startsWith("$") && !stream.endsWith("~");
+        SystemStreamKind kind = SystemStreamKind.of(stream);
+        return stream.startsWith(prefix)
+                && (kind == null || kind == SystemStreamKind.DEADLINE)
+                && !stream.endsWith("~");
     }
 
     /**
-     * Returns true if a retention policy may cover a selected stream, other than a system stream.
+     * Returns true if a retention policy may cover a selected stream. No policy covers a stream
+     * that begins with {@code $}, and such a prefix in a tombstone removes only deadline records.
      */
     private boolean overlaps(String streams, String exceptions) {
         return !streams.startsWith("$")
+                && !prefix.startsWith("$")
                 && (streams.startsWith(prefix) || prefix.startsWith(streams))
                 && IntStream.rangeClosed(0, prefix.length())
                         .noneMatch(length ->

@@ -67,6 +67,20 @@ class ExpiryDetectorTest {
         assertThat(detector("", "PrefixExpired", cleanup).skip(0, 30)).isNull();
     }
 
+    /** Deadline records expire only by prefix, so a trimmed stream of that kind is ordinary. */
+    @Test
+    void trimsOfApplicationStreamsThatBeginWithADollar_count() throws Exception {
+        assertThat(trimOf("$price").skip(0, 30)).isNotNull();
+        assertThat(trimOf("$deadline-report").skip(0, 30)).isNotNull();
+    }
+
+    @Test
+    void retentionPolicy_neverCoversStreamsThatBeginWithADollar() throws Exception {
+        String json = "{\"prefix\":\"\",\"except\":[],\"first_sequence\":10,\"last_sequence\":20}";
+        assertThat(detector("price", "PrefixExpired", json).skip(0, 30)).isNotNull();
+        assertThat(detector("$price", "PrefixExpired", json).skip(0, 30)).isNull();
+    }
+
     @Test
     void retentionPolicy_countsIfItMayCoverASelectedStream() throws Exception {
         String json =
