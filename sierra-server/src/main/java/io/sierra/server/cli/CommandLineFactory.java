@@ -8,7 +8,9 @@ import io.sierra.server.cli.tool.Version;
 import io.sierra.server.cli.transfer.TransferCommands;
 import io.sierra.server.config.Host;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -28,12 +30,9 @@ final class CommandLineFactory {
     private CommandLineFactory() {}
 
     /** Creates the root command, which starts the server, and its subcommands. */
-    static CommandLine create(Host host, RunServerCommand server) {
+    static CommandLine create(Host host, RunServerCommand server, String... arguments) {
         CommandLine commandLine = new CommandLine(new StartCommand(server).spec);
-        TransferCommands.create().forEach(commandLine::addSubcommand);
-        StoreCommands.create(host).forEach(commandLine::addSubcommand);
-        commandLine.addSubcommand(
-                new CommandLine(new ClusterCommand()).addSubcommand(new RecoverCommand(host)));
+        addSubcommands(commandLine, host, arguments);
         commandLine.setAllowSubcommandsAsOptionParameters(
                 true); // a directory may be named "backup"
         commandLine.setExpandAtFiles(false); // a stream id may start with @
@@ -58,6 +57,25 @@ final class CommandLineFactory {
             return CommandLine.ExitCode.USAGE;
         });
         return commandLine;
+    }
+
+    /**
+     * Adds the subcommand that the first argument names, or else all subcommands. Picocli inspects
+     * each command by reflection, which dominates the startup time of a tool.
+     */
+    private static void addSubcommands(CommandLine root, Host host, String[] arguments) {
+        List<ToolCommand> tools = new ArrayList<>(TransferCommands.create());
+        tools.addAll(StoreCommands.create(host));
+        for (ToolCommand tool : tools) {
+            String name = tool.getClass().getAnnotation(CommandLine.Command.class).name();
+            if (arguments.length > 0 && arguments[0].equals(name)) {
+                root.addSubcommand(tool);
+                return;
+            }
+        }
+        tools.forEach(root::addSubcommand);
+        root.addSubcommand(
+                new CommandLine(new ClusterCommand()).addSubcommand(new RecoverCommand(host)));
     }
 
     /**

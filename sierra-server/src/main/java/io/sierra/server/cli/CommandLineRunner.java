@@ -30,7 +30,7 @@ final class CommandLineRunner {
         ServerArguments start = ServerArguments.parse(arguments);
         if (start == null) {
             int exitCode =
-                    CommandLineFactory.create(host, server)
+                    CommandLineFactory.create(host, server, arguments)
                             .setOut(out)
                             .setErr(err)
                             .execute(arguments);

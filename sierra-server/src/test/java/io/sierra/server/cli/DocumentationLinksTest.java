@@ -102,8 +102,9 @@ class DocumentationLinksTest {
         List<String> broken = new ArrayList<>();
         int count = 0;
         for (Path source : sources()) {
-            String text = Files.readString(source).replaceAll("\\s+(\\*|//|#) ", " ");
-            for (MatchResult reference : matches(REFERENCE, text)) {
+            List<String> lines = Files.readAllLines(source);
+            lines.removeIf(line -> !line.contains("docs/"));
+            for (MatchResult reference : matches(REFERENCE, String.join("\n", lines))) {
                 count++;
                 if (!targetExists(reference)) {
                     broken.add(ROOT.relativize(source) + ": " + reference.group());
@@ -140,7 +141,8 @@ class DocumentationLinksTest {
                                 .map(MatchResult::group)
                                 .toArray(String[]::new);
                 RunServerCommand server = new RunServerCommand(host, none, new StopSignal());
-                assertThatCode(() -> CommandLineFactory.create(host, server).parseArgs(words))
+                assertThatCode(() ->
+                                CommandLineFactory.create(host, server, words).parseArgs(words))
                         .as("%s: %s", ROOT.relativize(page), command.group())
                         .doesNotThrowAnyException();
             }
