@@ -119,6 +119,7 @@ final class StagedBucket implements AutoCloseable {
                         Math.min(end + FrameEncoder.lengthOfEmpty(), source.segmentSizeBytes()));
                 file.sync();
             }
+            eraser.verify(to.openForReading(path), end); // the resize could have truncated the log
         }
         to.syncDirectory(segment.directory());
         staged.mappings().invalidate(path);
