@@ -10,7 +10,10 @@ import java.util.List;
  * the writes, and defers actions until the preceding writes are durable (rule D1).
  */
 final class DurableState {
-    /** Result of {@link #store} for entries that do not chain to the preceding local entry. */
+    /**
+     * Result of {@link #store} for entries that do not chain to the preceding local entry. The
+     * value is below every index, so a comparison treats it as no progress.
+     */
     static final long BROKEN_CHAIN = -1;
 
     private final ReplicaLog log;

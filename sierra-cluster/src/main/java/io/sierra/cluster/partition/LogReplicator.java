@@ -115,7 +115,8 @@ final class LogReplicator {
             // While responses are slow, a heartbeat waits for the previous response.
             if (isWanted
                     || (isHeartbeat
-                            && !progress.hasMessageInFlightSince(clock.now() - clock.stretch()))
+                            && !progress.hasMessageInFlightSince(
+                                    clock.now() - clock.extraRoundTripMillis()))
                     || progress.sentCommitIndex < state.commitIndex()
                     || mayTakeEntries(leading, progress)) {
                 send(leading, progress);

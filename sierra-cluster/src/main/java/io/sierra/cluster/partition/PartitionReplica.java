@@ -822,7 +822,7 @@ public final class PartitionReplica {
         if (!(role instanceof LeaderState leading)) {
             return;
         }
-        if (log.configuration().isGrowingToServe() || clock.stretch() > 0) {
+        if (log.configuration().isGrowingToServe() || clock.extraRoundTripMillis() > 0) {
             changeMembers(leading, log.configuration()); // the next tick may be far away
         }
         replicator.flush(leading);

@@ -32,7 +32,7 @@ final class ReplicaClock {
     }
 
     /** Returns how much the round-trip allowance is stretched: 0 unless responses are slow. */
-    long stretch() {
+    long extraRoundTripMillis() {
         return times.roundTrip() - baseTimes.roundTrip();
     }
 }

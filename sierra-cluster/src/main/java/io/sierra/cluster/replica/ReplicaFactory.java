@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Opens the replicas of a bucket thread. Keeps the latest settings of the node, because a replica
- * may open after they were made.
+ * Opens the replicas of a bucket thread. Keeps the latest settings of the node, so that replicas
+ * opened later receive them.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class ReplicaFactory {

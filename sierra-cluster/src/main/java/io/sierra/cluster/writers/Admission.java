@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * {@link ClusterThread}.
  */
 final class Admission {
-    /** Log lines show the name of the logger, which all membership messages share. */
+    /** Uses ClusterManager's logger, so that existing log configuration applies. */
     private static final Logger LOG = LoggerFactory.getLogger(ClusterManager.class);
 
     private final Membership membership;

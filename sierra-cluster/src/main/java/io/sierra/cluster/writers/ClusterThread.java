@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /** The thread that owns a node's membership. Starts with the first task. Thread-safe. */
 final class ClusterThread {
-    /** Log lines show the name of the logger, which all membership messages share. */
+    /** Uses ClusterManager's logger, so that existing log configuration applies. */
     private static final Logger LOG = LoggerFactory.getLogger(ClusterManager.class);
 
     private final ScheduledExecutorService executor =

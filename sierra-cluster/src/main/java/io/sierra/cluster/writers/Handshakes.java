@@ -24,7 +24,7 @@ import org.slf4j.event.Level;
  * to the {@link ClusterThread}.
  */
 final class Handshakes {
-    /** Log lines show the name of the logger, which all membership messages share. */
+    /** Uses ClusterManager's logger, so that existing log configuration applies. */
     private static final Logger LOG = LoggerFactory.getLogger(ClusterManager.class);
 
     private final ClusterOptions options;

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/** Encodes the calls to an {@link BackupSink} as the records of a delta, and replays the calls. */
+/** Encodes the calls to a {@link BackupSink} as the records of a delta, and replays the calls. */
 final class DeltaRecords implements BackupSink {
     private static final byte TRANSACTION = 1;
     private static final byte GONE = 2;

@@ -163,8 +163,8 @@ final class AppendStager {
             return rejection == null
                     ? append(transaction, log, Math.max(leader.term(), log.lastTerm()))
                     : new AppendResult.Refused(rejection);
-        } catch (
-                UnreachableException e) { // not logged, as the message would repeat for each append
+        } catch (UnreachableException e) {
+            // Not logged, because the message would repeat for each append.
             return new AppendResult.Refused(new Failure.ReadFailed(String.valueOf(e.getMessage())));
         } catch (ArchiveFrameFetcher.FetchPendingException _) {
             return BucketStore.WAITS_FOR_ARCHIVE;
@@ -296,7 +296,7 @@ final class AppendStager {
         }
     }
 
-    /** Drops the prefetched data, because a commit may outdate a prefetched miss. */
+    /** Drops the prefetched data, because a commit may invalidate a prefetched miss. */
     void beforeCommit() {
         prefetch.clear();
     }

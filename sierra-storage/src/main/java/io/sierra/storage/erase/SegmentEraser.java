@@ -109,7 +109,7 @@ public final class SegmentEraser {
         return this;
     }
 
-    /** Throttles the read-only passes, except while {@code urgency} returns true. */
+    /** Throttles reading and packing, except while {@code urgency} returns true. */
     public SegmentEraser restingUnless(BooleanSupplier urgency) {
         isUrgent = urgency;
         return this;
