@@ -54,7 +54,7 @@ public final class PreviousReleaseSuite {
      * Fails unless exactly the tests in the module's {@code intended-differences.txt} fail.
      *
      * @param sources source files and directories, relative to the module
-     * @param excluded the tests to omit, as {@code Class} or {@code Class#method}
+     * @param excluded the tests to omit, as {@code Class}, {@code Class#method} or a directory name
      */
     public void run(List<String> sources, Set<String> excluded)
             throws IOException, InterruptedException {
@@ -88,8 +88,10 @@ public final class PreviousReleaseSuite {
         try (Stream<Path> files = Files.walk(root)) {
             for (Path file : files.filter(path -> path.toString().endsWith(".java")).toList()) {
                 String name = file.getFileName().toString().replace(".java", "");
+                String directory = file.getName(file.getNameCount() - 2).toString();
                 if (!ALWAYS_EXCLUDED.contains(name)
                         && !excluded.contains(name)
+                        && !excluded.contains(directory)
                         && !USES_INTERNALS.matcher(Files.readString(file)).find()) {
                     selected.add(file.toString());
                 }

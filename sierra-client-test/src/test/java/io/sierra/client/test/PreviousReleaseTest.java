@@ -18,6 +18,7 @@ class PreviousReleaseTest {
                     // The next two restart clusters, which takes too long to run a second time.
                     "ClientClusterTest",
                     "ConsumerGroupTest#workers_surviveNodeRestarts_andStoreEachResultOnce",
+                    "simulation", // depends on internal classes
                     "ArgumentParserTest", // tests a package-private class
                     "OlderClientTest"); // does not use the current client
 
