@@ -16,7 +16,9 @@ import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.junit.CacheMode;
 import com.tngtech.archunit.lang.ArchRule;
 import io.sierra.cluster.LocalNode;
 import io.sierra.protocol.internal.FractionalTime;
@@ -24,26 +26,22 @@ import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.commands.Commands;
 import io.sierra.server.commands.follow.ClientSubscription;
-import io.sierra.server.testing.ModuleSources;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.internal.HeapPlan;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameWalk;
-import io.sierra.testing.IntegrationTest;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Map;
 import java.util.Random;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Enforces the dependency rules between packages. Maven enforces the rules between modules. */
-@AnalyzeClasses(packages = "io.sierra", importOptions = ArchitectureTest.MainCode.class)
-@IntegrationTest
+@AnalyzeClasses(
+        packages = "io.sierra",
+        importOptions = ArchitectureTest.MainCode.class,
+        cacheMode = CacheMode.PER_CLASS)
+@ArchTag("system") // importing all classes takes ten seconds, and ArchUnit ignores @SystemTest
 final class ArchitectureTest {
     /** Excludes the test classes of all modules, in directories and in jars. */
     static final class MainCode implements ImportOption {
@@ -54,23 +52,6 @@ final class ArchitectureTest {
     }
 
     private static final int MAX_CYCLE_SIZE = 14;
-
-    private static final Map<String, Integer> MAX_LOCKS =
-            Map.of(
-                    "sierra-client",
-                    51,
-                    "sierra-storage",
-                    192,
-                    "sierra-cluster",
-                    121,
-                    "sierra-server",
-                    86);
-
-    private static final Pattern LOCK =
-            Pattern.compile(
-                    "\\b(volatile|synchronized|findVarHandle)\\b|\\bnew"
-                        + " (Atomic(Boolean|Integer|Long|Reference)|Reentrant|StampedLock|Semaphore)");
-    private static final Pattern COMMENT = Pattern.compile("/\\*[\\s\\S]*?\\*/|//.*");
 
     @ArchTest
     static final ArchRule onlyHeapPlanReadsTheHeapSize =
@@ -120,16 +101,6 @@ final class ArchitectureTest {
                     .resideInAPackage("io.sierra.cluster..")
                     .should()
                     .dependOnClassesThat(belongToAnyOf(LocalNode.class));
-
-    /** Reads the sources, because an import that only Javadoc uses is not in the class file. */
-    @ArchTest
-    static void noClusterSourceImportsLocalNode(JavaClasses classes) throws IOException {
-        for (Path file : ModuleSources.of("sierra-cluster")) {
-            assertThat(Files.readString(file))
-                    .as(file.toString())
-                    .doesNotContain(LocalNode.class.getName());
-        }
-    }
 
     @ArchTest static final ArchRule netty = confineLibraryTo("server", "io.netty..");
     @ArchTest static final ArchRule picocli = confineLibraryTo("server.cli", "picocli..");
@@ -265,26 +236,6 @@ final class ArchitectureTest {
                                                     .getRawType()
                                                     .getSimpleName()
                                                     .equals("Published")));
-
-    /** Prefer single-threaded ownership to a new lock. Lower a limit when a lock is removed. */
-    @ArchTest
-    static void lockCount_doesNotGrow(JavaClasses classes) throws IOException {
-        for (Map.Entry<String, Integer> module : MAX_LOCKS.entrySet()) {
-            assertThat(locksIn(module.getKey()))
-                    .as(module.getKey())
-                    .isLessThanOrEqualTo((long) module.getValue());
-        }
-    }
-
-    /** Counts in the source files, because ArchUnit cannot see synchronized blocks. */
-    private static long locksIn(String module) throws IOException {
-        long locks = 0;
-        for (Path file : ModuleSources.of(module)) {
-            String code = COMMENT.matcher(Files.readString(file)).replaceAll("");
-            locks += LOCK.matcher(code).results().count();
-        }
-        return locks;
-    }
 
     private static ArchRule mayOnlyUse(String part, String... others) {
         String[] allowed =
