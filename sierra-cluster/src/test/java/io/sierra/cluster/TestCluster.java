@@ -15,6 +15,7 @@ import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.deadline.internal.DeadlineOptions;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.testing.ConcurrentCloser;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -209,10 +210,6 @@ public final class TestCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        for (LocalNode node : nodes) {
-            if (node != null) {
-                node.close();
-            }
-        }
+        ConcurrentCloser.closeAll(Stream.of(nodes).filter(Objects::nonNull), LocalNode::close);
     }
 }

@@ -12,6 +12,7 @@ import java.util.List;
 record UnpackedTarball(Path home) {
     static final String VERSION = property("sierra.version");
     static final Path ARCHIVE = Path.of(property("sierra.archive"));
+    private static final String STUBS = "stubs";
 
     static UnpackedTarball in(Path folder) throws IOException, InterruptedException {
         Process tar =
@@ -20,6 +21,10 @@ record UnpackedTarball(Path home) {
                         .inheritIO()
                         .start();
         assertThat(tar.waitFor()).isZero();
+        // At a low priority, the CDS training run would starve beside the other test JVMs.
+        Path nice = Files.createDirectory(folder.resolve(STUBS)).resolve("nice");
+        Files.writeString(nice, "#!/bin/sh\nexec \"$@\"\n");
+        assertThat(nice.toFile().setExecutable(true)).isTrue();
         return new UnpackedTarball(folder.resolve("sierradb-" + VERSION));
     }
 
@@ -41,6 +46,7 @@ record UnpackedTarball(Path home) {
         builder.environment().keySet().removeIf(name -> name.matches("(SIERRA|XDG)_.*"));
         builder.environment().put("HOME", userHome.toString());
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+        builder.environment().put("PATH", home.resolveSibling(STUBS) + ":" + System.getenv("PATH"));
         return builder;
     }
 }

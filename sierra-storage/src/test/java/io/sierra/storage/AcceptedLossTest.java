@@ -31,6 +31,7 @@ import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.ScaledTest;
 import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -42,6 +43,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -281,11 +283,14 @@ final class AcceptedLossTest {
             harms.add(Arguments.of(corruption, false, false));
             harms.add(Arguments.of(corruption, false, true));
         }
-        return harms.stream();
+        // With a stride of 4, the sample alternates between the three variants.
+        return IntStream.of(TestScale.sample(IntStream.range(0, harms.size()).toArray(), 4))
+                .mapToObj(harms::get);
     }
 
     @ParameterizedTest(name = "{0}, indexed: {1}, noticed: {2}")
     @MethodSource("harms")
+    @ScaledTest
     void acceptLoss_servesAllSurvivingEvents(
             CorruptionKind corruption, boolean indexed, boolean noticed) throws IOException {
         corrupt(corruption);

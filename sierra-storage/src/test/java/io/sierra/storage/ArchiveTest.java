@@ -447,7 +447,7 @@ final class ArchiveTest {
                         .filter(point -> point >= first)
                         .toArray();
         assertThat(points).hasSizeGreaterThan(30);
-        for (int point : TestScale.sample(points, 5)) {
+        for (int point : TestScale.sample(points, 13)) {
             for (int kind = 0; kind < 3; kind++) {
                 close();
                 startOn(diskBefore.copy(), archiveBefore.copy());

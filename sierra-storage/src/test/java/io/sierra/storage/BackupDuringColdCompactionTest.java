@@ -10,6 +10,8 @@ import io.sierra.storage.backup.Restore;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,6 +47,7 @@ final class BackupDuringColdCompactionTest {
 
     @ParameterizedTest
     @EnumSource(names = {"OPEN", "SIZE", "READ"})
+    @ScaledTest
     void backup_staysIntactIfCompactionDeletesAnArchivedFile(Operation access) throws IOException {
         long accesses;
         try (ArchiveFixture cold = archivedStore()) {
@@ -53,7 +56,7 @@ final class BackupDuringColdCompactionTest {
             accesses = cold.archiveFaults.count(access) - before;
         }
         assertThat(accesses).isPositive();
-        for (int earlier = 0; earlier < accesses; earlier++) {
+        for (int earlier = 0; earlier < accesses; earlier += TestScale.choose(3, 1)) {
             try (ArchiveFixture cold = archivedStore()) {
                 cold.archiveFaults.runBefore(access, earlier, () -> {});
                 cold.archiveFaults.runBefore(access, 1, () -> compactFirstSegment(cold));

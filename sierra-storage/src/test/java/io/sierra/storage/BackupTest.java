@@ -22,7 +22,9 @@ import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.ScaledTest;
 import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -147,6 +149,7 @@ final class BackupTest {
      * appends are interleaved with the backup's first reads.
      */
     @Test
+    @ScaledTest
     void backup_preservesCausalOrderAcrossBuckets() throws IOException {
         try (TestStore busy = new TestStore(StoreOptions.defaults().withPartitioning(2, 2))) {
             AtomicInteger appended = new AtomicInteger();
@@ -156,7 +159,7 @@ final class BackupTest {
                             busy.append(appended.getAndIncrement() % 2, "event");
                         }
                     };
-            for (int reads = 1; reads <= 120; reads += 3) {
+            for (int reads = 1; reads <= 120; reads += TestScale.choose(17, 3)) {
                 FaultyDevice disk = new FaultyDevice(busy.disk());
                 disk.faults().runBefore(Operation.READ, reads, appendFive);
                 BackupManifest backup = backUpAllOf(busy, disk);

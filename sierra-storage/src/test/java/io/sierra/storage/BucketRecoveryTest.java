@@ -11,6 +11,8 @@ import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.segment.SegmentHeader;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -407,6 +409,7 @@ final class BucketRecoveryTest {
 
     /** Startup rewrites the end of the log, but must skip what it could not read. */
     @Test
+    @ScaledTest
     void transientReadErrorsAtStartup_loseNoEvents() throws IOException {
         StoreOptions options =
                 StoreOptions.defaults().withPartitioning(1, 1).withSegmentSizeBytes(8 << 20);
@@ -414,7 +417,7 @@ final class BucketRecoveryTest {
         try (TestStore disk = new TestStore(options)) {
             disk.writeUnsynced(0, payload, payload, payload, payload);
             boolean isHit = true;
-            for (int nth = 1; isHit; nth++) {
+            for (int nth = 1; isHit; nth += TestScale.choose(3, 1)) {
                 try (TestStore copy = new TestStore(disk)) {
                     copy.kill();
                     isHit = startWithReadErrors(copy, nth);

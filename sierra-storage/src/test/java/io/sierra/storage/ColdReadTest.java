@@ -21,7 +21,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.extension.AnnotatedElementContext;
+import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.io.TempDirFactory;
 
 /** Bounds the bytes that an operation reads from the disk when no file is in the page cache. */
 @IntegrationTest
@@ -32,7 +35,17 @@ final class ColdReadTest {
     private static final StoreOptions OPTIONS = StoreOptions.defaults().withPartitioning(1, 1);
     private static final Path COUNTERS = Path.of("/proc/thread-self/io");
 
-    @TempDir static Path directory;
+    @TempDir(factory = OnDisk.class)
+    static Path directory;
+
+    /** Uses the build directory, because the default one may be a memory file system. */
+    static final class OnDisk implements TempDirFactory {
+        @Override
+        public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext context)
+                throws IOException {
+            return Files.createTempDirectory(Path.of("target").toAbsolutePath(), "cold-read");
+        }
+    }
 
     private static long pageBytes;
 

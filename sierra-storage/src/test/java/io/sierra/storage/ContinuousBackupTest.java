@@ -24,6 +24,7 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -182,11 +183,12 @@ final class ContinuousBackupTest {
     }
 
     static LongStream seeds() {
-        return RandomTestSeeds.from(1, 3);
+        return RandomTestSeeds.from(1, 1, 3);
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
+    @ScaledTest
     void restoresEqualTheModel_despiteOutagesAndCrashes(long seed) throws IOException {
         Random random = new Random(seed);
         foldBytes = OptionalLong.of(5_000);

@@ -18,6 +18,8 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -28,10 +30,11 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests that expired events are hidden at once and compacted later, without reuse of versions. */
 final class ExpiryTest {
@@ -248,7 +251,8 @@ final class ExpiryTest {
 
     /** Checks random appends, trims, compactions and restarts against a model. */
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4})
+    @MethodSource("seeds")
+    @ScaledTest
     void readers_seeExactlyTheEventsThatNoTombstoneCovers(long seed) throws IOException {
         partitions = 3;
         Random random = new Random(seed);
@@ -315,6 +319,10 @@ final class ExpiryTest {
                         .isEqualTo(!kept.contains(id));
             }
         }
+    }
+
+    static LongStream seeds() {
+        return RandomTestSeeds.from(1, 1, 4);
     }
 
     /** Appends an event, sometimes in a transaction with other streams of the same tag. */

@@ -3,6 +3,7 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.reply.AppendResult;
+import io.sierra.testing.ChildJvm;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,7 +20,8 @@ final class FullHeapTest {
     void fullHeapBetweenAppends_doesNotFailTheBucket(@TempDir Path directory) throws Exception {
         Process program =
                 new ProcessBuilder(
-                                ProcessHandle.current().info().command().orElseThrow(),
+                                ChildJvm.JAVA,
+                                ChildJvm.QUICK_START,
                                 "-Xmx32m",
                                 "-XX:+UseSerialGC",
                                 "-cp",

@@ -18,6 +18,8 @@ import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.repair.MetaPatcher;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -240,13 +242,14 @@ final class IncrementalBackupTest {
     }
 
     @Test
+    @ScaledTest
     void compressionBeforeAnyOpen_leavesARestorableBackupInABucket(@TempDir Path staging)
             throws IOException {
         try (CompressionFixture store = new CompressionFixture(disk)) {
             store.fill();
         }
         boolean isCompressed = true;
-        for (int opens = 0; isCompressed; opens++) {
+        for (int opens = 0; isCompressed; opens += TestScale.choose(3, 1)) {
             MemoryDevice live = disk.copy();
             MemoryDevice restored = new MemoryDevice();
             FaultyDevice seen = new FaultyDevice(live);

@@ -30,6 +30,8 @@ import io.sierra.storage.read.ReadAhead;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -369,6 +371,7 @@ final class PartitionRemovalTest {
 
     @Test
     @IntegrationTest
+    @ScaledTest
     void powerLossAtAnyPoint_leavesThePartitionCompleteOrAbsent() throws IOException {
         store.close();
         MemoryDevice original = disk.copy();
@@ -380,7 +383,7 @@ final class PartitionRemovalTest {
                         .filter(point -> point >= first)
                         .toArray();
         Set<Boolean> outcomes = new HashSet<>();
-        for (int point : points) {
+        for (int point : TestScale.sample(points, 5)) {
             close();
             disk = original.copy();
             open();

@@ -16,6 +16,8 @@ import io.sierra.storage.backup.internal.FollowOptions;
 import io.sierra.storage.backup.internal.LaterDeletions;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -114,6 +116,7 @@ final class PointInTimeRestoreFaultTest {
     }
 
     @Test
+    @ScaledTest
     void outageFromAnyRequestOn_isNotTakenForCorruption() throws IOException {
         AtomicInteger left = new AtomicInteger(-1);
         bucket.interceptor =
@@ -122,7 +125,7 @@ final class PointInTimeRestoreFaultTest {
                         throw new IOException("injected");
                     }
                 };
-        for (int request = 0; left.get() < 0; request++) {
+        for (int request = 0; left.get() < 0; request += TestScale.choose(3, 1)) {
             left.set(request);
             assertThat(restore().orElse(expected)).as("request %d", request).isEqualTo(expected);
             assertThat(corruption).isEmpty();

@@ -13,17 +13,21 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests that the read cache gives the same answers as the files. */
 final class ReadCacheTest {
@@ -207,7 +211,8 @@ final class ReadCacheTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3})
+    @MethodSource("seeds")
+    @ScaledTest
     void agreesWithTheFilesThroughTrimsErasuresAndCompaction(long seed) throws IOException {
         Random random = new Random(seed);
         List<EventId> ids = new ArrayList<>();
@@ -220,6 +225,10 @@ final class ReadCacheTest {
             }
         }
         assertThat(hits).isGreaterThan(2_000);
+    }
+
+    static LongStream seeds() {
+        return RandomTestSeeds.from(1, 1, 3);
     }
 
     private void change(String name, Random random) throws IOException {
@@ -261,13 +270,14 @@ final class ReadCacheTest {
     }
 
     @Test
+    @ScaledTest
     void neverMissesAnEventThatIsCommittedDuringAFill() throws IOException {
         StoreOptions options = StoreOptions.defaults().withPartitioning(1, 1);
         try (EventStore store = EventStore.open(new MemoryDevice(), options)) {
             EventReader reader = store.reader();
             CompletableFuture<?> writer =
                     CompletableFuture.runAsync(() -> {
-                        for (int i = 0; i < 3_000; i++) {
+                        for (int i = 0; i < TestScale.choose(600, 3_000); i++) {
                             store.append(NewEvent.of("s" + i / 3, "E", "x"));
                         }
                     });

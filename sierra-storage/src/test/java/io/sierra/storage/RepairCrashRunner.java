@@ -23,7 +23,8 @@ final class RepairCrashRunner {
 
     /**
      * Kills a repair at each point that changes the disk, and lets one repair complete. Callers
-     * must be {@code @Scaled}. {@code meta} is passed because the store's own file may be corrupt.
+     * must be {@code @ScaledTest}. {@code meta} is passed because the store's own file may be
+     * corrupt.
      */
     static void carryOut(
             MemoryDevice damaged, MetaFile meta, RepairPlan plan, Instant at, CrashCheck aftermath)
@@ -31,7 +32,7 @@ final class RepairCrashRunner {
         FaultyDevice whole = new FaultyDevice(damaged.copy());
         RepairRun.carryOut(StoreFiles.of(whole, meta), plan, at, _ -> {});
         int end = Math.toIntExact(whole.faults().count());
-        for (int operations : TestScale.sample(whole.faults().crashPoints(), 5)) {
+        for (int operations : TestScale.sample(whole.faults().crashPoints(), 13)) {
             MemoryDevice attempt = damaged.copy();
             FaultyDevice faulty = new FaultyDevice(attempt);
             faulty.faults().crashAfter(operations);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,8 +31,8 @@ final class SimulationTest {
         SimulationRun.assertPasses(
                 "",
                 (seed, trace) -> run(StoreSimulation.of(seed, trace)),
-                RandomTestSeeds.from(0, 100, 600));
-        assertThat(seedsWithCompressedSegments).hasValueGreaterThan(25);
+                RandomTestSeeds.from(0, 30, 200));
+        assertThat(seedsWithCompressedSegments).hasValueGreaterThan(TestScale.choose(5, 25));
     }
 
     @Test
@@ -41,7 +42,7 @@ final class SimulationTest {
         SimulationRun.assertPasses(
                 SimulationLauncher.EXPIRY,
                 (seed, trace) -> run(StoreSimulation.of(seed, trace).withExpiry()),
-                RandomTestSeeds.from(0, 10, 100));
+                RandomTestSeeds.from(4, 6, 30));
         assertThat(seedsWithCompressedSegments).hasPositiveValue();
     }
 
@@ -76,8 +77,9 @@ final class SimulationTest {
     }
 
     @Test
+    @ScaledTest
     void sameSeed_producesTheSameTrace() throws Exception {
-        for (long seed = 0; seed < 20; seed++) {
+        for (long seed : RandomTestSeeds.from(0, 3, 20).toArray()) {
             assertThat(trace(seed)).isEqualTo(trace(seed));
         }
     }

@@ -129,7 +129,7 @@ final class SpareSegmentTest {
     @ScaledTest
     void crashWhileSwitchingToTheSpareFile_losesNoEvents(boolean powerIsLost) throws IOException {
         boolean finished = false;
-        for (int operations = 0; !finished; operations += TestScale.choose(5, 1)) {
+        for (int operations = 0; !finished; operations += TestScale.choose(11, 1)) {
             try (TestStore disk = new TestStore(OPTIONS)) {
                 List<String> appended = appendUntilWanted(disk);
                 awaitSpare(disk);

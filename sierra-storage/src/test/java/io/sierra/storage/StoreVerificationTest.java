@@ -357,7 +357,7 @@ final class StoreVerificationTest {
     @ScaledTest
     void flippedByteOfASegment_isReportedOnce() throws IOException {
         long end = disk.frames(4).getLast().end();
-        for (long offset = 0; offset < end; offset += 197 * TestScale.choose(5, 1)) {
+        for (long offset = 0; offset < end; offset += 197 * TestScale.choose(13, 1)) {
             disk.flip(4, offset);
             assertThat(verify().findings).as("byte %d of %d", offset, end).hasSizeLessThan(2);
             disk.flip(4, offset);

@@ -13,6 +13,7 @@ import io.sierra.storage.read.StreamRange;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
@@ -132,7 +133,7 @@ final class StreamPrefixCountTest {
     @ScaledTest
     void eachEventIsCountedOnce_acrossMergesCrashesAndCorruption(long seed) throws IOException {
         Random random = new Random(seed);
-        for (int round = 0; round < 130; round++) {
+        for (int round = 0; round < TestScale.choose(52, 130); round++) {
             append(random);
             for (int steps = random.nextInt(4); steps > 0; steps--) {
                 var _ = background.step(random);

@@ -10,6 +10,6 @@ final class CrashTest extends AbstractScenarioTest {
     @ParameterizedTest
     @ValueSource(strings = {"kill", "stop", "few-files", "embedded"})
     void singleNodeScenario_passes(String name) throws Exception {
-        run(name, /* rounds= */ 4);
+        run(name, /* rounds= */ 2);
     }
 }

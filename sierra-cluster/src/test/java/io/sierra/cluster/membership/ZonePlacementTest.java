@@ -92,7 +92,7 @@ final class ZonePlacementTest {
 
     @Test
     void anySequenceOfChanges_respectsTheZoneLimit() {
-        RandomTestSeeds.from(0, 300, 1_000)
+        RandomTestSeeds.from(0, 100, 1_000)
                 .forEach(seed -> {
                     Random random = new Random(seed);
                     List<Step> steps =

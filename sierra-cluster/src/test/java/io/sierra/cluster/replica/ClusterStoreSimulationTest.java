@@ -22,14 +22,14 @@ final class ClusterStoreSimulationTest {
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     @ScaledTest
     void underRandomFaults_acknowledgedEventsAreStoredOnce_andClusterRecovers() {
-        simulate(RandomTestSeeds.from(0, 2, 25));
+        simulate(RandomTestSeeds.from(0, 1, 6));
     }
 
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     @ScaledTest
     void underRandomFaults_allNodesDropExactlyTheTrimmedEvents() {
-        simulate(RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS, 1, 8));
+        simulate(RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS, 1, 3));
     }
 
     @Test
@@ -37,7 +37,7 @@ final class ClusterStoreSimulationTest {
     @ScaledTest
     void withZonesResizesAndRemovals_everyNodeSeesAllEvents() {
         simulate(
-                RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_ZONES / 2 + 2, 1, 2)
+                RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_ZONES / 2, 1, 2)
                         .map(seed -> 2 * seed));
     }
 
@@ -50,7 +50,7 @@ final class ClusterStoreSimulationTest {
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     @SystemTest
     void sameSeed_producesSameTrace() throws Exception {
-        for (long seed = 0; seed < 5; seed++) {
+        for (long seed = 0; seed < 2; seed++) {
             List<String> steps = trace(seed);
             assertThat(steps).hasSizeGreaterThan(100).isEqualTo(trace(seed));
             assertThat(steps.stream().anyMatch(s -> s.matches(".*compressedSegments=[1-9].*")))

@@ -132,6 +132,7 @@ final class AppendCodecTest {
     void command_roundTrips(Command.Write command) {
         assertThat(copy(command, CommandCodec::write, CommandCodec::read))
                 .usingRecursiveComparison()
+                .withEqualsForType(Arrays::equals, byte[].class)
                 .isEqualTo(command);
     }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -13,12 +14,12 @@ import org.junit.jupiter.api.Test;
 /** Simulates the replicas of one partition, with and without expiry of events. */
 @IntegrationTest
 final class ReplicationSimulationTest {
-    private static final int SEEDS_WITH_EXPIRY = 100;
+    private static final int SEEDS_WITH_EXPIRY = TestScale.choose(30, 100);
 
     @Test
     @ScaledTest
     void everySeed_losesNoCommittedEntries_andRecovers() {
-        LongStream seeds = RandomTestSeeds.from(0, 100, 2_000);
+        LongStream seeds = RandomTestSeeds.from(0, 30, 1_000);
         String failures =
                 seeds.parallel()
                         .mapToObj(ReplicationSimulationTest::failureOf)
@@ -29,6 +30,7 @@ final class ReplicationSimulationTest {
     }
 
     @Test
+    @ScaledTest
     void seedsWithExpiry_replicateAndSplitExpiredRanges_withoutDataLoss() {
         List<InvariantChecker> histories =
                 LongStream.range(0, SEEDS_WITH_EXPIRY)

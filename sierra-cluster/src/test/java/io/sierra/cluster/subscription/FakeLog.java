@@ -32,7 +32,7 @@ final class FakeLog implements EventReader {
 
     void append(int partitionId, StreamId streamId) {
         List<EmptyEvent> log = partitions.get(partitionId);
-        long version = log.stream().filter(e -> e.streamId.equals(streamId)).count();
+        long version = lastVersion(log, streamId, Long.MAX_VALUE) + 1;
         log.add(new EmptyEvent(partitionId, log.size(), version, streamId));
     }
 
@@ -77,11 +77,16 @@ final class FakeLog implements EventReader {
 
     @Override
     public long streamVersion(StreamId streamId, PartitionKey partitionKey, long watermark) {
-        return logOf(streamId).stream()
-                .filter(e -> e.partitionSequence < watermark && e.streamId.equals(streamId))
-                .mapToLong(EmptyEvent::streamVersion)
-                .max()
-                .orElse(-1);
+        return lastVersion(logOf(streamId), streamId, watermark);
+    }
+
+    private static long lastVersion(List<EmptyEvent> log, StreamId streamId, long watermark) {
+        for (int i = (int) Math.min(log.size(), watermark) - 1; i >= 0; i--) {
+            if (log.get(i).streamId.equals(streamId)) {
+                return log.get(i).streamVersion;
+            }
+        }
+        return -1;
     }
 
     @Override

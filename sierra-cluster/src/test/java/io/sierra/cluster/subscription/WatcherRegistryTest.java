@@ -186,12 +186,13 @@ final class WatcherRegistryTest {
     }
 
     static LongStream seeds() {
-        return RandomTestSeeds.from(1, 8);
+        return RandomTestSeeds.from(1, 2, 8);
     }
 
     /** Races appends against watcher registration: every event must be either read or notified. */
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
+    @ScaledTest
     void watcherAddedConcurrentlyWithAppends_missesNoEvents(long seed) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         SplittableRandom ofAppender = random.split();

@@ -12,10 +12,10 @@ import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -39,9 +39,8 @@ class ClusterEquivalenceTest {
     private static final int NODES = 3;
     private static final Partitioning PARTITIONING = new Partitioning(8, 2);
 
-    /** Time limit per seed, after which no further commands are generated. */
-    private static final Duration TIME_LIMIT =
-            Duration.ofSeconds(Long.getLong("sierra.seconds", 15));
+    private static final int ROUNDS =
+            Integer.getInteger("sierra.rounds", TestScale.choose(40, 300));
 
     private static final int PIPELINE_COMMANDS = 40;
 
@@ -70,11 +69,9 @@ class ClusterEquivalenceTest {
             cluster.startAll();
             ComparisonRun comparison = new ComparisonRun(standalone, cluster, new Random(seed));
             comparison.createUsers();
-            long startNanos = System.nanoTime();
-            int round = 0;
-            do {
-                comparison.runRound("q" + round++ + "-");
-            } while (System.nanoTime() - startNanos < TIME_LIMIT.toNanos());
+            for (int round = 0; round < ROUNDS; round++) {
+                comparison.runRound("q" + round + "-");
+            }
             comparison.checkSystemStreams();
         }
     }

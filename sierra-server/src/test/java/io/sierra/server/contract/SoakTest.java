@@ -6,6 +6,8 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -31,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class SoakTest {
     private static final int CONNECTIONS = 200;
     private static final int STREAMS = 40;
-    private static final long SECONDS = 4;
+    private static final long SECONDS = TestScale.choose(1, 4);
 
     /** The seeds determine the requests, but not their interleaving. */
     static LongStream seeds() {
@@ -41,6 +43,7 @@ class SoakTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
+    @ScaledTest
     void everyAcknowledgedEventIsStoredExactlyOnce(long seed) throws Exception {
         AcknowledgedAppends acknowledged = new AcknowledgedAppends();
         Queue<Throwable> problems = new ConcurrentLinkedQueue<>();

@@ -8,6 +8,8 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -223,6 +225,7 @@ class SubscriptionsTest {
     }
 
     @Test
+    @ScaledTest
     void pushes_neverSplitOrReorderReplies() throws Exception {
         append(other, "large", 50);
         other.call("EAPPEND", "large", "E", "PAYLOAD", "x".repeat(300_000));
@@ -239,8 +242,9 @@ class SubscriptionsTest {
                                 throw new IllegalStateException(e);
                             }
                         });
+        int minRounds = TestScale.choose(5, 30);
         int pushes = 0;
-        for (int round = 0; round < 30; round++) {
+        for (int round = 0; round < 30 && (round < minRounds || pushes <= 51); round++) {
             StringBuilder requests = new StringBuilder();
             for (int i = 0; i < 10; i++) {
                 requests.append(RespClient.request("ECHO", "echo " + i));

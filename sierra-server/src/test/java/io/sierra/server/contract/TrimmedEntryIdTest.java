@@ -6,6 +6,8 @@ import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
@@ -88,11 +90,12 @@ class TrimmedEntryIdTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
+    @ScaledTest
     void nonEmptyStream_neverAppearsEmptyDuringTrims() throws Exception {
         try (RespClient writer = server.connect()) {
             FutureTask<Void> trimming =
                     new FutureTask<>(() -> {
-                        for (int i = 0; i < 200; i++) {
+                        for (int i = 0; i < TestScale.choose(50, 200); i++) {
                             writer.call("EAPPEND", "device", "Measured");
                             writer.call("ETRIM", "device", "KEEP", "1");
                         }

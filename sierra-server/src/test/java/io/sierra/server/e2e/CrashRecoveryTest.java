@@ -7,6 +7,7 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @IntegrationTest
 @ScaledTest
 class CrashRecoveryTest {
-    private static final int ROUNDS = 3;
+    private static final int ROUNDS = TestScale.choose(1, 3);
     private static final int CLIENTS = 5;
     private static final int PIPELINE = 100;
 

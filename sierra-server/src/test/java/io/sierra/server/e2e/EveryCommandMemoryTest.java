@@ -7,6 +7,7 @@ import io.sierra.server.e2e.CommandForms.Word;
 import io.sierra.server.spec.CommandSpec;
 import io.sierra.server.spec.CommandTable;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.LongRunningTest;
 import io.sierra.testing.SystemTest;
 import java.io.EOFException;
 import java.io.IOException;
@@ -128,6 +129,7 @@ final class EveryCommandMemoryTest {
     }
 
     @Test
+    @LongRunningTest
     void veryLongAndVeryManyArguments() throws Exception {
         for (List<List<Word>> forms : commands.values()) {
             Set<Object> covered = new HashSet<>();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
+import io.sierra.testing.ChildJvm;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -101,7 +102,8 @@ class ReadmeTest {
         Path source = Files.writeString(folder.resolve("Orders.java"), program.group(1));
         Process process =
                 new ProcessBuilder(
-                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                ChildJvm.JAVA,
+                                ChildJvm.QUICK_START,
                                 "-cp",
                                 System.getProperty("java.class.path").replace("zstd-jni", "absent"),
                                 source.toString())

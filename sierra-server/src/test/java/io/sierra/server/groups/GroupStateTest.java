@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,8 +18,10 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @IntegrationTest
@@ -72,7 +76,8 @@ final class GroupStateTest {
 
     /** Also checks that rebalancing terminates: otherwise {@link #rebalanced} would not return. */
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4, 5})
+    @MethodSource("seeds")
+    @ScaledTest
     void unreadablePartitions_moveToHealthyNodes_andOthersStayBalanced(long seed)
             throws IOException {
         Random random = new Random(seed);
@@ -108,6 +113,10 @@ final class GroupStateTest {
             assertThat(counts.getMax() - counts.getMin()).isLessThanOrEqualTo(1);
             assertThat(GroupText.read(GroupText.write(group))).isEqualTo(group);
         }
+    }
+
+    static LongStream seeds() {
+        return RandomTestSeeds.from(1, 1, 5);
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.sierra.server.streams.Outcome.Delivery;
 import io.sierra.server.streams.RequestLog.Event;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -60,11 +61,12 @@ final class GroupStateMachineSimulationTest {
     private final Set<Long> setAside = new HashSet<>();
 
     static LongStream seeds() {
-        return RandomTestSeeds.from(0, 30);
+        return RandomTestSeeds.from(0, 6, 30);
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
+    @ScaledTest
     void nodesAgreeOnState_andEveryEntryIsDeliveredAndAcknowledged(long seed) throws IOException {
         random = new Random(seed);
         append(

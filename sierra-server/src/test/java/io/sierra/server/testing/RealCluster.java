@@ -10,6 +10,7 @@ import io.sierra.storage.StoreOptions;
 import io.sierra.storage.TestPorts;
 import io.sierra.storage.deadline.internal.DeadlineOptions;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.testing.ConcurrentCloser;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** An in-process cluster of real nodes, each with its own server. */
@@ -172,10 +174,8 @@ public final class RealCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        for (int i = 0; i < running.length; i++) {
-            if (running[i] != null) {
-                stop(i);
-            }
-        }
+        ConcurrentCloser.closeAll(
+                IntStream.range(0, running.length).filter(i -> running[i] != null).boxed(),
+                this::stop);
     }
 }

@@ -134,9 +134,9 @@ public final class RespClient implements AutoCloseable {
             if (current < 0) {
                 throw new EOFException("the server closed the connection");
             }
-            frame.write(current);
             line.append((char) current);
         }
+        frame.writeBytes(line.toString().getBytes(StandardCharsets.ISO_8859_1));
         return line.substring(0, line.length() - 2);
     }
 }

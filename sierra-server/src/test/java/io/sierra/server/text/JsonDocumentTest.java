@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
@@ -16,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @IntegrationTest
 class JsonDocumentTest {
     private static final JsonFactory FACTORY = new JsonFactory();
-    private static final int MUTATIONS = 200_000;
+    private static final int MUTATIONS = TestScale.choose(20_000, 200_000);
 
     private static final String[] DOCUMENTS = {
         "{\"a\":[1,-2.5e+10,0,{\"b\":null}],\"c\":\"x\\n\\u00e9\",\"d\":true}",
@@ -83,6 +85,7 @@ class JsonDocumentTest {
     }
 
     @Test
+    @ScaledTest
     void randomlyMutatedDocuments_getSameResultAsJackson() {
         long seed = 20261121;
         Random random = new Random(seed);

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.concurrent.Threads;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -61,8 +63,9 @@ final class MailboxTest {
 
     /** Every accepted request must be drained, and no rejected request may be. */
     @Test
+    @ScaledTest
     void close_duringConcurrentOffers_losesNoAcceptedRequest() {
-        for (int round = 0; round < 50; round++) {
+        for (int round = 0; round < TestScale.choose(10, 50); round++) {
             taken.clear();
             Mailbox mailbox = new Mailbox(50);
             AtomicInteger[] accepted = new AtomicInteger[SENDERS];

@@ -149,10 +149,9 @@ class IndexCorruptionTest {
     @ParameterizedTest
     @EnumSource
     void anyFileCorruptedWhileClosed_isRebuilt(Corruption corruption) throws IOException {
-        for (int n = 0; n < files(settledDevice(model())).size(); n++) {
+        for (String path : files(settledDevice(model()))) {
             IndexModel model = model();
             MemoryDevice device = settledDevice(model);
-            String path = files(device).get(n);
             corruption.apply(device, path);
             try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
                 fixture.check();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.lang.foreign.Arena;
+import java.util.Collections;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.function.LongSupplier;
@@ -83,8 +84,11 @@ class IndexEntrySearchTest {
                     assertThat(file.mayContain(hash)).isTrue();
                 }
                 long location = random.nextInt(1_000_000);
+                int found =
+                        Collections.binarySearch(
+                                sorted, new Entry(hash, location), entries.comparator());
                 assertThat(search.floor(hash, location, 0))
-                        .isEqualTo(entries.headSet(new Entry(hash, location), true).size() - 1);
+                        .isEqualTo(found >= 0 ? found : -found - 2);
             }
         }
     }

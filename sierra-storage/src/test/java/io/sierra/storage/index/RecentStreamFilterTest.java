@@ -5,15 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.storage.index.EventSink.Event;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** The recent stream filter must save per-table filter probes, and never hide a stream. */
 class RecentStreamFilterTest {
@@ -80,7 +83,8 @@ class RecentStreamFilterTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4})
+    @MethodSource("seeds")
+    @ScaledTest
     void existingStream_isFoundAcrossRestartsMergesAndRebuilds(long seed) throws IOException {
         Random random = new Random(seed);
         int fanOut = 2 + random.nextInt(15);
@@ -102,6 +106,10 @@ class RecentStreamFilterTest {
             }
             checkAll();
         }
+    }
+
+    static LongStream seeds() {
+        return RandomTestSeeds.from(1, 1, 4);
     }
 
     /** Looks up every stream, singly and in prefetch batches mixed with absent streams. */

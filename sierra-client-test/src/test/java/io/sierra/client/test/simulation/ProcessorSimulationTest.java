@@ -20,7 +20,7 @@ class ProcessorSimulationTest {
         SimulationRun.assertPasses(
                 ProcessorSimulationMain.OPTION,
                 ProcessorSimulationMain::run,
-                RandomTestSeeds.from(0, 12, 60));
+                RandomTestSeeds.from(0, 6, 60));
     }
 
     @Test

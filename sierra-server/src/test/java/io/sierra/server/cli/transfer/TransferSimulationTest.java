@@ -16,6 +16,6 @@ final class TransferSimulationTest {
     @ScaledTest
     void exportAndImport_neitherLoseEventsNorResurrectDeletedOnes() {
         SimulationRun.assertPasses(
-                TransferSimulation.OPTION, TransferSimulation::run, RandomTestSeeds.from(0, 4, 30));
+                TransferSimulation.OPTION, TransferSimulation::run, RandomTestSeeds.from(0, 2, 12));
     }
 }

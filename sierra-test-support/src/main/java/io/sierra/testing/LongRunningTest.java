@@ -1,0 +1,16 @@
+package io.sierra.testing;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Inherited;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.Tag;
+
+/** Marks a test that runs only in {@code bin/soak}, because it takes minutes of processor time. */
+@Target({ElementType.TYPE, ElementType.METHOD})
+@Retention(RetentionPolicy.RUNTIME)
+@Inherited
+@SystemTest
+@Tag("soak")
+public @interface LongRunningTest {}
