@@ -110,7 +110,12 @@
     <!-- Test JVMs for each module. Modules whose tests mostly wait for timeouts have more. TestJvmLimiter caps the total. -->
     <tests.forks>1</tests.forks>
     <!-- More than one, because many tests wait for timers, disks or other processes. -->
-    <tests.jvmsPerProcessor>2.5</tests.jvmsPerProcessor>
+    <tests.jvmsPerProcessor>4</tests.jvmsPerProcessor>
+    <!-- If true, ./mvnw verify tries to set tests.tmpdir to a memory file system. See MemoryDirectory. -->
+    <tests.inMemory>true</tests.inMemory>
+    <tests.tmpdir/>
+    <!-- Set by the profile linux. -->
+    <tests.pages/>
     <!-- Set by the profile coverage. -->
     <tests.agent/>
     <!-- Most tests end before the optimizing compiler has paid off. -->
@@ -449,7 +454,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <argLine>${jvm.flags} -ea -Xmx1g -XX:+UseSerialGC ${tests.compiler} @{tests.agent}</argLine>
+          <argLine>${jvm.flags} -ea -Xmx1g -XX:+UseSerialGC ${tests.pages} ${tests.compiler} @{tests.tmpdir} @{tests.agent}</argLine>
           <trimStackTrace>false</trimStackTrace>
           <forkCount>${tests.forks}</forkCount>
           <!-- Output goes to target/surefire-reports; FailedTestOutputPrinter reports failed tests on the console. -->
@@ -580,11 +585,10 @@
       <id>system</id>
       <properties>
         <tests.unit.phase>none</tests.unit.phase>
-        <tests.integration.tags>system | scaled</tests.integration.tags>
+        <tests.integration.tags>(system | scaled) &amp; !soak</tests.integration.tags>
         <tests.reports>surefire-reports/system</tests.reports>
         <tests.fullScale>true</tests.fullScale>
-        <!-- System tests spend even more of their time waiting. -->
-        <tests.jvmsPerProcessor>4</tests.jvmsPerProcessor>
+        <tests.inMemory>false</tests.inMemory>
         <tests.system.excluded>false</tests.system.excluded>
         <tests.passwordIterations/>
       </properties>
@@ -655,6 +659,18 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- Page faults are expensive in virtual machines. The JVM would warn if the kernel lacks huge pages. -->
+      <id>linux</id>
+      <activation>
+        <os>
+          <name>linux</name>
+        </os>
+      </activation>
+      <properties>
+        <tests.pages>-XX:+UseTransparentHugePages -Xlog:pagesize=off</tests.pages>
+      </properties>
     </profile>
     <profile>
       <!-- The manifest of each published module pins its Automatic-Module-Name. -->

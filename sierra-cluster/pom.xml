@@ -47,9 +47,10 @@
 
   <profiles>
     <profile>
-      <!-- The full-size simulations and the tests of lock-free code need the optimizing compiler. -->
+      <!-- The full-size simulations and the tests of lock-free code need the optimizing compiler, and share its work. -->
       <id>system</id>
       <properties>
+        <tests.forks>1</tests.forks>
         <tests.compiler>${tests.optimizing}</tests.compiler>
       </properties>
     </profile>

@@ -13,7 +13,7 @@
   <description>The server, and the commands of sierradb.</description>
 
   <properties>
-    <tests.forks>3</tests.forks>
+    <tests.forks>4</tests.forks>
   </properties>
 
   <dependencies>
@@ -249,7 +249,7 @@
       <!-- Most system tests start further processes. -->
       <id>system</id>
       <properties>
-        <tests.forks>2</tests.forks>
+        <tests.forks>3</tests.forks>
       </properties>
     </profile>
     <profile>

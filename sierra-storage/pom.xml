@@ -14,7 +14,6 @@
 
   <properties>
     <tests.forks>2</tests.forks>
-    <tests.compiler>${tests.optimizing}</tests.compiler>
   </properties>
 
   <dependencies>
@@ -68,4 +67,15 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- The full-size simulations and the tests of lock-free code need the optimizing compiler, and share its work. -->
+      <id>system</id>
+      <properties>
+        <tests.forks>1</tests.forks>
+        <tests.compiler>${tests.optimizing}</tests.compiler>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -21,6 +21,7 @@ import org.apache.maven.lifecycle.internal.ReactorBuildStatus;
 import org.apache.maven.lifecycle.internal.ReactorContext;
 import org.apache.maven.lifecycle.internal.TaskSegment;
 import org.apache.maven.lifecycle.internal.builder.Builder;
+import org.apache.maven.plugin.MojoExecution;
 import org.apache.maven.project.MavenProject;
 
 /**
@@ -33,13 +34,15 @@ import org.apache.maven.project.MavenProject;
 @Named("overlapping")
 public final class OverlappingBuilder implements Builder {
     private final LifecycleModuleBuilder modules;
+    private final BuildReporter reporter;
     private final Map<MavenProject, CompletableFuture<Void>> packaged = new ConcurrentHashMap<>();
     private final Map<MavenProject, CompletableFuture<Void>> finished = new ConcurrentHashMap<>();
     private TestJvmLimiter testJvms;
 
     @Inject
-    public OverlappingBuilder(LifecycleModuleBuilder modules) {
+    public OverlappingBuilder(LifecycleModuleBuilder modules, BuildReporter reporter) {
         this.modules = modules;
+        this.reporter = reporter;
     }
 
     @Override
@@ -52,6 +55,8 @@ public final class OverlappingBuilder implements Builder {
             throws ExecutionException, InterruptedException {
         testJvms = new TestJvmLimiter(session);
         System.out.println("Limit of concurrent test JVMs (-Dtests.jvms): " + testJvms.limit());
+        MemoryDirectory.useIfPossible(session);
+        reporter.buildStarted();
         session.setParallel(true);
         session.getRequest().setExecutionListener(phaseTracker(session));
         for (TaskSegment tasks : taskSegments) {
@@ -82,7 +87,7 @@ public final class OverlappingBuilder implements Builder {
                         module.getSession(), session, context, project, module.getTaskSegment());
             }
         } finally {
-            testJvms.release(project);
+            goalEnded(project);
             packaged.get(project).complete(null);
             finished.get(project).complete(null);
         }
@@ -97,21 +102,33 @@ public final class OverlappingBuilder implements Builder {
                         return method.invoke(logger, arguments);
                     }
                     ExecutionEvent event = (ExecutionEvent) arguments[0];
-                    testJvms.release(event.getProject()); // The previous goal has ended.
-                    String phase = event.getMojoExecution().getLifecyclePhase();
-                    if ("integration-test".equals(phase)) {
-                        packaged.get(event.getProject()).complete(null);
-                    } else if ("verify".equals(phase)) {
-                        awaitDependencies(session, event.getProject(), finished);
-                    }
-                    if (event.getMojoExecution().getArtifactId().equals("maven-surefire-plugin")) {
-                        testJvms.acquire(event.getProject(), event.getMojoExecution());
-                    }
+                    goalEnded(event.getProject());
+                    beforeGoal(session, event.getProject(), event.getMojoExecution());
                     return null;
                 };
         Class<?>[] interfaces = {ExecutionListener.class};
         return (ExecutionListener)
                 Proxy.newProxyInstance(getClass().getClassLoader(), interfaces, handler);
+    }
+
+    private void beforeGoal(MavenSession session, MavenProject project, MojoExecution goal)
+            throws InterruptedException {
+        if ("integration-test".equals(goal.getLifecyclePhase())) {
+            packaged.get(project).complete(null);
+        } else if ("verify".equals(goal.getLifecyclePhase())) {
+            awaitDependencies(session, project, finished);
+        }
+        if (goal.getArtifactId().equals("maven-surefire-plugin")) {
+            testJvms.acquire(project, goal);
+            reporter.testsStarted(project);
+        } else {
+            reporter.goalStarted(project, goal);
+        }
+    }
+
+    private void goalEnded(MavenProject project) {
+        testJvms.release(project);
+        reporter.goalEnded(project);
     }
 
     private static void awaitDependencies(

@@ -10,6 +10,8 @@ run_maven() {
   if wants_overlapping_builder "$@"; then
     if compile_builder; then
       set -- "-Dmaven.ext.class.path=$builder" --builder overlapping -Dtests.afterPackage "$@"
+      # BuildReporter replaces Surefire's result lines, which do not name the module.
+      MAVEN_OPTS="-Dorg.slf4j.simpleLogger.log.org.apache.maven.plugin.surefire=error $MAVEN_OPTS"
     else
       echo "mvnw: .mvn/builder does not compile for this Maven, so modules wait for each other's tests" >&2
     fi
@@ -36,5 +38,5 @@ compile_builder() {
   # The dependency injection of Maven 3.8 cannot read newer class files.
   "$JAVA_HOME/bin/javac" --release 11 -proc:none -cp "$maven_home/lib/*" -d "$builder" "$sources"/*.java \
     2>"$builder/javac.log" || return 1
-  echo io.sierra.build.OverlappingBuilder >"$builder/META-INF/sisu/javax.inject.Named"
+  printf 'io.sierra.build.%s\n' BuildReporter OverlappingBuilder >"$builder/META-INF/sisu/javax.inject.Named"
 }
