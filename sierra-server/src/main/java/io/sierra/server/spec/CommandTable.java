@@ -26,7 +26,16 @@ public final class CommandTable {
         }
     }
 
+    /** Holds the table, which is immutable, so that a process parses the resource only once. */
+    private static final class Loaded {
+        static final CommandTable TABLE = read();
+    }
+
     public static CommandTable load() {
+        return Loaded.TABLE;
+    }
+
+    private static CommandTable read() {
         try (InputStream resource = CommandTable.class.getResourceAsStream(RESOURCE)) {
             if (resource == null) {
                 throw new IllegalStateException(RESOURCE + " is missing on the class path");
@@ -60,7 +69,7 @@ public final class CommandTable {
 
     /** All commands, in a fixed order. */
     public Collection<CommandSpec> all() {
-        return commands.values();
+        return List.copyOf(commands.values());
     }
 
     private static @Nullable CommandSpec findSubcommand(CommandSpec parent, String name) {
