@@ -110,7 +110,7 @@
     <!-- Test JVMs for each module. Modules whose tests mostly wait for timeouts have more. TestJvmLimiter caps the total. -->
     <tests.forks>1</tests.forks>
     <!-- More than one, because many tests wait for timers, disks or other processes. -->
-    <tests.jvmsPerProcessor>4</tests.jvmsPerProcessor>
+    <tests.jvmsPerProcessor>4.5</tests.jvmsPerProcessor>
     <!-- If true, ./mvnw verify tries to set tests.tmpdir to a memory file system. See MemoryDirectory. -->
     <tests.inMemory>true</tests.inMemory>
     <tests.tmpdir/>
@@ -454,7 +454,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <argLine>${jvm.flags} -ea -Xmx1g -XX:+UseSerialGC ${tests.pages} ${tests.compiler} @{tests.tmpdir} @{tests.agent}</argLine>
+          <argLine>${jvm.flags} -ea -Xmx1g -Xmn256m -XX:MetaspaceSize=256m -XX:+UseSerialGC -Dio.netty.jfr.enabled=false ${tests.pages} ${tests.compiler} @{tests.tmpdir} @{tests.agent}</argLine>
           <trimStackTrace>false</trimStackTrace>
           <forkCount>${tests.forks}</forkCount>
           <!-- Output goes to target/surefire-reports; FailedTestOutputPrinter reports failed tests on the console. -->
@@ -588,6 +588,8 @@
         <tests.integration.tags>(system | scaled) &amp; !soak</tests.integration.tags>
         <tests.reports>surefire-reports/system</tests.reports>
         <tests.fullScale>true</tests.fullScale>
+        <!-- Most system tests start further processes. -->
+        <tests.jvmsPerProcessor>4</tests.jvmsPerProcessor>
         <tests.inMemory>false</tests.inMemory>
         <tests.system.excluded>false</tests.system.excluded>
         <tests.passwordIterations/>

@@ -14,13 +14,17 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the distribution tarball, installed under a path that contains a space. */
 @IntegrationTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TarballTest {
     private static final Pattern PROMPT =
             Pattern.compile("^127\\.0\\.0\\.1:9090(?:\\(TX\\))?> (.+)$", Pattern.MULTILINE);
@@ -36,6 +40,7 @@ class TarballTest {
     }
 
     @Test
+    @Order(1) // creates the CDS archive, which speeds up the other tests
     void quickstartSession_works() throws Exception {
         List<String> commands = firstSession();
         assertThat(commands).hasSizeGreaterThan(3);

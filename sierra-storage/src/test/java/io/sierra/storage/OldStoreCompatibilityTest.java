@@ -23,6 +23,8 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EventView;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -40,6 +42,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Opens stores written by earlier releases. The README beside the archives describes them. */
@@ -132,8 +135,15 @@ final class OldStoreCompatibilityTest {
         assertThat(CheckFindingRecorder.ofVerify(disk).findings).isEmpty();
     }
 
+    static List<String> storesToCompress() {
+        return TestScale.choose(
+                List.of("7fcc902", "44fe331c"),
+                List.of("e30364e", "11e02d9", "7fcc902", "44fe331c"));
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"e30364e", "11e02d9", "7fcc902", "44fe331c"})
+    @MethodSource("storesToCompress")
+    @ScaledTest
     void oldStore_hasTheSameEventsAfterCompression(String commit) throws IOException {
         Device disk = unpack(commit, "store/");
         List<OldEvent> old = events(commit);

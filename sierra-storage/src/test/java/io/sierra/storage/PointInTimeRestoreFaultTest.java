@@ -30,6 +30,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -134,11 +135,13 @@ final class PointInTimeRestoreFaultTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @ScaledTest
     void lossOfAnyObjectButTheNewestDelta_changesNothingSilently(boolean isTruncated)
             throws IOException {
         List<String> keys = new ArrayList<>(bucket.keys(""));
         keys.remove(bucket.keys("log").getLast());
-        for (String key : keys) {
+        for (int i : TestScale.sample(IntStream.range(0, keys.size()).toArray(), 3)) {
+            String key = keys.get(i);
             byte[] intact = bucket.read(key);
             bucket.delete(key);
             if (isTruncated) {
