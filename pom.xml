@@ -110,7 +110,7 @@
     <!-- Test JVMs for each module. Modules whose tests mostly wait for timeouts have more. TestJvmLimiter caps the total. -->
     <tests.forks>1</tests.forks>
     <!-- More than one, because many tests wait for timers, disks or other processes. -->
-    <tests.jvmsPerProcessor>4.5</tests.jvmsPerProcessor>
+    <tests.jvmsPerProcessor>5</tests.jvmsPerProcessor>
     <!-- If true, ./mvnw verify tries to set tests.tmpdir to a memory file system. See MemoryDirectory. -->
     <tests.inMemory>true</tests.inMemory>
     <tests.tmpdir/>
@@ -606,6 +606,7 @@
       <properties>
         <tests.unit.phase>test</tests.unit.phase>
         <tests.unit.tags/>
+        <tests.reports>surefire-reports</tests.reports>
         <tests.integration.phase>none</tests.integration.phase>
         <tests.integration.tags/>
         <tests.system.excluded>false</tests.system.excluded>
@@ -663,7 +664,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Page faults are expensive in virtual machines. The JVM would warn if the kernel lacks huge pages. -->
+      <!-- Huge pages reduce page faults. -Xlog hides the warning on kernels without huge pages. -->
       <id>linux</id>
       <activation>
         <os>

@@ -13,6 +13,7 @@
   <description>Scenarios for the rules of an application, and a store in memory.</description>
 
   <properties>
+    <tests.forks>2</tests.forks>
     <!-- Programs that use this module may be on Java 17. -->
     <maven.compiler.release>17</maven.compiler.release>
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
@@ -69,13 +70,6 @@
   </build>
 
   <profiles>
-    <profile>
-      <!-- The tests mostly wait for database servers. -->
-      <id>system</id>
-      <properties>
-        <tests.forks>2</tests.forks>
-      </properties>
-    </profile>
     <profile>
       <!-- A quick build makes no tests, and would look for their servers in vain. -->
       <id>tests</id>

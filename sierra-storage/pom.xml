@@ -70,7 +70,7 @@
 
   <profiles>
     <profile>
-      <!-- The full-size simulations and the tests of lock-free code need the optimizing compiler, and share its work. -->
+      <!-- The full-size simulations and the tests of lock-free code need the optimizing compiler. One JVM compiles the code once. -->
       <id>system</id>
       <properties>
         <tests.forks>1</tests.forks>

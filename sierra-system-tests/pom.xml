@@ -13,7 +13,6 @@
   <description>Crash tests of real server processes; bin/crash-test runs them for any duration.</description>
 
   <properties>
-    <tests.forks>2</tests.forks>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
   </properties>
@@ -62,6 +61,12 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>system</id>
+      <properties>
+        <tests.forks>2</tests.forks>
+      </properties>
+    </profile>
     <profile>
       <!-- For bin/crash-test: a quick build that compiles the scenarios and writes their class path. -->
       <id>crash-test</id>

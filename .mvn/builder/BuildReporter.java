@@ -12,6 +12,7 @@ import java.util.function.Supplier;
 import javax.inject.Named;
 import javax.inject.Singleton;
 import org.apache.maven.eventspy.AbstractEventSpy;
+import org.apache.maven.execution.MavenExecutionResult;
 import org.apache.maven.plugin.MojoExecution;
 import org.apache.maven.project.MavenProject;
 
@@ -29,6 +30,7 @@ public final class BuildReporter extends AbstractEventSpy {
     private final Map<String, SurefireReports> testRuns = new ConcurrentSkipListMap<>();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     private TestCounts total = TestCounts.NONE;
+    private boolean hasFailed;
 
     void buildStarted() {
         timer.scheduleAtFixedRate(
@@ -57,9 +59,21 @@ public final class BuildReporter extends AbstractEventSpy {
     }
 
     @Override
+    public synchronized void onEvent(Object event) {
+        if (event instanceof MavenExecutionResult) {
+            hasFailed = ((MavenExecutionResult) event).hasExceptions();
+        }
+    }
+
+    @Override
     public synchronized void close() {
         timer.shutdownNow();
-        System.out.println("Total: " + total.all() + " tests, " + total);
+        System.out.println(
+                "Total: "
+                        + total.all()
+                        + " tests, "
+                        + total
+                        + (hasFailed ? "; BUILD FAILURE" : ""));
     }
 
     private void printProgress() {

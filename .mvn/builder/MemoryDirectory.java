@@ -9,10 +9,13 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 import org.apache.maven.execution.MavenSession;
 
-/** Moves the temporary files of tests to a memory file system, where a sync costs nothing. */
+/** Moves the temporary files of tests to a memory file system, where fsync is a no-op. */
 final class MemoryDirectory {
     private static final Path SHARED_MEMORY = Path.of("/dev/shm");
     private static final long REQUIRED_BYTES = 3L << 30;
+
+    /** The files count against the memory, which the test JVMs of a smaller machine need. */
+    private static final long REQUIRED_MEMORY_BYTES = 12L << 30;
 
     private MemoryDirectory() {}
 
@@ -25,7 +28,8 @@ final class MemoryDirectory {
                 session.getTopLevelProject().getProperties().getProperty("tests.inMemory");
         if (!Boolean.parseBoolean(
                         session.getUserProperties().getProperty("tests.inMemory", configured))
-                || SHARED_MEMORY.toFile().getUsableSpace() < REQUIRED_BYTES) {
+                || SHARED_MEMORY.toFile().getUsableSpace() < REQUIRED_BYTES
+                || TestJvmLimiter.memoryBytes() < REQUIRED_MEMORY_BYTES) {
             return;
         }
         try {

@@ -57,10 +57,13 @@ final class TestJvmLimiter {
         double perProcessor =
                 Double.parseDouble(
                         project.getProperties().getProperty("tests.jvmsPerProcessor", "1"));
-        OperatingSystemMXBean system =
-                ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
-        long byProcessors = (long) (system.getAvailableProcessors() * perProcessor);
-        long byMemory = system.getTotalPhysicalMemorySize() / BYTES_PER_JVM - 1;
+        long byProcessors = (long) (Runtime.getRuntime().availableProcessors() * perProcessor);
+        long byMemory = memoryBytes() / BYTES_PER_JVM - 1;
         return (int) Math.max(1, Math.min(byProcessors, byMemory));
+    }
+
+    static long memoryBytes() {
+        return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)
+                .getTotalPhysicalMemorySize();
     }
 }

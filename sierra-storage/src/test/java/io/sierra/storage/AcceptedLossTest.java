@@ -283,8 +283,9 @@ final class AcceptedLossTest {
             harms.add(Arguments.of(corruption, false, false));
             harms.add(Arguments.of(corruption, false, true));
         }
-        // With a stride of 4, the sample alternates between the three variants.
-        return IntStream.of(TestScale.sample(IntStream.range(0, harms.size()).toArray(), 4))
+        // The reduced run has one variant of each kind of corruption, in rotation.
+        return IntStream.range(0, harms.size())
+                .filter(i -> TestScale.isFull() || i % 3 == i / 3 % 3)
                 .mapToObj(harms::get);
     }
 

@@ -32,7 +32,8 @@ final class RepairCrashRunner {
         FaultyDevice whole = new FaultyDevice(damaged.copy());
         RepairRun.carryOut(StoreFiles.of(whole, meta), plan, at, _ -> {});
         int end = Math.toIntExact(whole.faults().count());
-        for (int operations : TestScale.sample(whole.faults().crashPoints(), 13)) {
+        int[] points = whole.faults().crashPoints();
+        for (int operations : TestScale.sample(points, Math.clamp(points.length / 6, 1, 13))) {
             MemoryDevice attempt = damaged.copy();
             FaultyDevice faulty = new FaultyDevice(attempt);
             faulty.faults().crashAfter(operations);

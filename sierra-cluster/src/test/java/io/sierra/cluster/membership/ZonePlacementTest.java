@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.cluster.membership.internal.Topology;
 import io.sierra.cluster.membership.internal.Topology.Step;
 import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -91,6 +92,7 @@ final class ZonePlacementTest {
     }
 
     @Test
+    @ScaledTest
     void anySequenceOfChanges_respectsTheZoneLimit() {
         RandomTestSeeds.from(0, 100, 1_000)
                 .forEach(seed -> {

@@ -47,7 +47,8 @@ final class SoakClient {
     void run(RealServer server, long deadlineNanos) {
         try (RespClient client = server.connect()) {
             client.call("HELLO", random.nextBoolean() ? "2" : "3");
-            while (System.nanoTime() < deadlineNanos) {
+            // Only a later burst can retry an append, so a slow machine must not end the run early.
+            for (int bursts = 0; bursts < 2 || System.nanoTime() < deadlineNanos; bursts++) {
                 List<SentCommand> burst = new ArrayList<>();
                 StringBuilder requests = new StringBuilder();
                 int length = 1 + random.nextInt(LONGEST_BURST);

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -47,7 +48,8 @@ class CrashRecoveryTest {
             ledgers.add(new AppendLedger(client, random.nextLong()));
         }
         for (int round = 0; round < ROUNDS; round++) {
-            appendUntilKilled(ledgers, 200 + random.nextInt(600));
+            int answersPerClient = round == ROUNDS - 1 ? PIPELINE + 1 : 0;
+            appendUntilKilled(ledgers, 200 + random.nextInt(600), answersPerClient);
             try (ServerProcess server = ServerProcess.start(directory)) {
                 for (AppendLedger ledger : ledgers) {
                     checkAndRetry(server, ledger);
@@ -58,7 +60,8 @@ class CrashRecoveryTest {
         assertThat(ledgers).allSatisfy(l -> assertThat(l.answered()).hasSizeGreaterThan(PIPELINE));
     }
 
-    private void appendUntilKilled(List<AppendLedger> ledgers, int afterAnswers) throws Exception {
+    private void appendUntilKilled(
+            List<AppendLedger> ledgers, int afterAnswers, int answersPerClient) throws Exception {
         try (ServerProcess server = ServerProcess.startOptimized(directory)) {
             List<Thread> threads = new ArrayList<>();
             List<Throwable> problems = new ArrayList<>();
@@ -69,7 +72,7 @@ class CrashRecoveryTest {
                                 .uncaughtExceptionHandler((_, e) -> problems.add(e))
                                 .start(() -> append(server, ledger, replyCounter)));
             }
-            replyCounter.await(afterAnswers);
+            replyCounter.await(afterAnswers, answersPerClient);
             server.kill();
             for (Thread thread : threads) {
                 thread.join();
@@ -89,7 +92,7 @@ class CrashRecoveryTest {
                 client.sendRaw(requests.toString());
                 for (int i = 0; i < PIPELINE; i++) {
                     ledger.onReply(RespReply.read(client));
-                    replyCounter.increment();
+                    replyCounter.increment(ledger);
                 }
             }
         } catch (IOException _) {
@@ -154,15 +157,20 @@ class CrashRecoveryTest {
     }
 
     private static final class ReplyCounter {
+        private final Map<AppendLedger, Integer> perClient = new IdentityHashMap<>();
         private int count;
 
-        synchronized void increment() {
+        synchronized void increment(AppendLedger client) {
+            perClient.merge(client, 1, Integer::sum);
             count++;
             notifyAll();
         }
 
-        synchronized void await(int least) throws InterruptedException {
-            while (count < least) {
+        synchronized void await(int least, int leastPerClient) throws InterruptedException {
+            while (count < least
+                    || (leastPerClient > 0
+                            && perClient.values().stream().filter(n -> n >= leastPerClient).count()
+                                    < CLIENTS)) {
                 wait();
             }
         }

@@ -112,8 +112,9 @@ final class ExpiryDetector {
     }
 
     /**
-     * Returns false also for system streams and snapshots, which are trimmed routinely. Deadline
-     * records expire only by prefix, so a trimmed stream with their prefix is an application's.
+     * Returns true for a selected stream, except for system streams and snapshots, which are
+     * trimmed routinely. Deadline records expire only by prefix, so a trimmed stream with their
+     * prefix is an application's.
      */
     private boolean isSelected(String stream) {
         SystemStreamKind kind = SystemStreamKind.of(stream);
