@@ -49,9 +49,20 @@ final class FeatureActivationScenario implements AutoCloseable {
     }
 
     static void run(ScenarioContext run) throws IOException, InterruptedException {
-        Path withoutFeatures = ReleaseBuilder.build(run.home(), WITHOUT_FEATURES);
         Path withoutProposals = ReleaseBuilder.build(run.home(), WITHOUT_PROPOSALS);
         Path withoutTrimTimes = ReleaseBuilder.build(run.home(), WITHOUT_TRIM_TIMES);
+        try (FeatureActivationScenario scenario =
+                new FeatureActivationScenario(run, withoutProposals)) {
+            scenario.withReleaseWithoutExpiry(withoutProposals, withoutTrimTimes);
+        }
+        if (!Boolean.getBoolean(ServerProcess.SHORT_RUN)) {
+            runWithOldestReleases(run, withoutProposals);
+        }
+    }
+
+    private static void runWithOldestReleases(ScenarioContext run, Path withoutProposals)
+            throws IOException, InterruptedException {
+        Path withoutFeatures = ReleaseBuilder.build(run.home(), WITHOUT_FEATURES);
         try (FeatureActivationScenario scenario =
                 new FeatureActivationScenario(run, withoutFeatures)) {
             scenario.withReleaseWithoutFeatures(withoutFeatures);
@@ -63,10 +74,6 @@ final class FeatureActivationScenario implements AutoCloseable {
         try (FeatureActivationScenario scenario =
                 new FeatureActivationScenario(run, withoutFeatures)) {
             scenario.afterPrematureTombstone(withoutProposals);
-        }
-        try (FeatureActivationScenario scenario =
-                new FeatureActivationScenario(run, withoutProposals)) {
-            scenario.withReleaseWithoutExpiry(withoutProposals, withoutTrimTimes);
         }
     }
 

@@ -28,7 +28,7 @@ final class ServerProcess implements AutoCloseable {
     /** Environment variable for the client address. If unset, a free local port is used. */
     static final String CLIENT_ADDRESS = "SIERRA_NETWORK_CLIENT_ADDRESS";
 
-    /** System property that disables the optimizing compiler, for short-lived servers. */
+    /** System property for JUnit runs: disables the optimizing compiler, and shortens scenarios. */
     static final String SHORT_RUN = "sierra.shortRun";
 
     private static final int TIMEOUT_SECONDS = 120;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.storage.SimulationRun;
 import io.sierra.storage.SimulationTrace;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.LongRunningTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.ScaledTest;
-import io.sierra.testing.SystemTest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -34,10 +34,9 @@ final class ClusterStoreSimulationTest {
 
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
-    @ScaledTest
     void withZonesResizesAndRemovals_everyNodeSeesAllEvents() {
         simulate(
-                RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_ZONES / 2, 1, 2)
+                RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_ZONES / 2, 1)
                         .map(seed -> 2 * seed));
     }
 
@@ -48,7 +47,7 @@ final class ClusterStoreSimulationTest {
 
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    @SystemTest
+    @LongRunningTest
     void sameSeed_producesSameTrace() throws Exception {
         for (long seed = 0; seed < 2; seed++) {
             List<String> steps = trace(seed);

@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -157,7 +156,7 @@ class CrashRecoveryTest {
     }
 
     private static final class ReplyCounter {
-        private final Map<AppendLedger, Integer> perClient = new IdentityHashMap<>();
+        private final Map<AppendLedger, Integer> perClient = new HashMap<>();
         private int count;
 
         synchronized void increment(AppendLedger client) {
