@@ -110,7 +110,7 @@
     <!-- Test JVMs for each module. Modules whose tests mostly wait for timeouts have more. TestJvmLimiter caps the total. -->
     <tests.forks>1</tests.forks>
     <!-- More than one, because many tests wait for timers, disks or other processes. -->
-    <tests.jvmsPerProcessor>5</tests.jvmsPerProcessor>
+    <tests.jvmsPerProcessor>4</tests.jvmsPerProcessor>
     <!-- If true, ./mvnw verify tries to set tests.tmpdir to a memory file system. See MemoryDirectory. -->
     <tests.inMemory>true</tests.inMemory>
     <tests.tmpdir/>
@@ -588,8 +588,6 @@
         <tests.integration.tags>(system | scaled) &amp; !soak</tests.integration.tags>
         <tests.reports>surefire-reports/system</tests.reports>
         <tests.fullScale>true</tests.fullScale>
-        <!-- Most system tests start further processes. -->
-        <tests.jvmsPerProcessor>4</tests.jvmsPerProcessor>
         <tests.inMemory>false</tests.inMemory>
         <tests.system.excluded>false</tests.system.excluded>
         <tests.passwordIterations/>

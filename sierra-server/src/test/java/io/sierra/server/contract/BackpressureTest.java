@@ -48,7 +48,8 @@ class BackpressureTest {
 
     @Test
     void appendsBehindAnUnreadLargeReply_areThrottled() throws Exception {
-        try (RealServer server = RealServer.withLongSegments();
+        // With one event loop, a reply to the other client implies that earlier replies are queued.
+        try (RealServer server = RealServer.withLongSegments(s -> s.eventLoops = 1);
                 RespClient other = server.connect();
                 RespClient greedy = new RespClient(server.address(), 4096)) {
             other.call("XADD", "large", "*", "a", "x".repeat(16 * MEBIBYTE));
