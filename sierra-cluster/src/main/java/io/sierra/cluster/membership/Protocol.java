@@ -21,6 +21,7 @@ import java.util.Set;
  *       7 remote lookup of a stream's latest trimmed time and of unconfirmed clock jumps;
  *         deadlines
  *       8 a stored agreement on the version; ordinary streams with the prefix of deadlines
+ *       9 rejected events and filter rollbacks in the state of consumer groups
  * </pre>
  *
  * <p>A message or replicated record newer than version 1 must wait until {@link
@@ -92,7 +93,7 @@ public record Protocol(int newest, int oldest) {
     static final int WITH_BATCHED_SCANS = 8;
 
     /** The range that this release supports. */
-    public static final Protocol OWN = new Protocol(8, 1);
+    public static final Protocol OWN = new Protocol(9, 1);
 
     /** Assumed for nodes that report no range, which predate version 2. */
     static final Protocol FIRST = new Protocol(1, 1);

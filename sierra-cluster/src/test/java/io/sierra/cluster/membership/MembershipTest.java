@@ -121,10 +121,10 @@ final class MembershipTest {
     @Test
     void onHello_withoutCommonProtocolVersion_isRejected() {
         Membership membership = node(THREE, OF_THREE);
-        assertThat(membership.onHello(1, 1, with(Resize.NONE, new Protocol(10, 9))))
+        assertThat(membership.onHello(1, 1, with(Resize.NONE, new Protocol(11, 10))))
                 .isEqualTo(
                         "no common cluster protocol: the other node runs version 9.9 with"
-                                + " protocols 9 to 10, but this node supports protocols 1 to 8."
+                                + " protocols 10 to 11, but this node supports protocols 1 to 9."
                                 + " Upgrade the older node to an intermediate release first");
         assertThat(membership.isMember(1)).isFalse();
 
