@@ -33,6 +33,8 @@ final class CommandLineFactory {
     static CommandLine create(Host host, RunServerCommand server, String... arguments) {
         CommandLine commandLine = new CommandLine(new StartCommand(server).spec);
         addSubcommands(commandLine, host, arguments);
+        ArgumentConverters.register(commandLine);
+        listCommandsFirst(commandLine);
         commandLine.setAllowSubcommandsAsOptionParameters(
                 true); // a directory may be named "backup"
         commandLine.setExpandAtFiles(false); // a stream id may start with @
@@ -76,6 +78,19 @@ final class CommandLineFactory {
         tools.forEach(root::addSubcommand);
         root.addSubcommand(
                 new CommandLine(new ClusterCommand()).addSubcommand(new RecoverCommand(host)));
+        root.addSubcommand(new HelpCommand(root));
+    }
+
+    private static void listCommandsFirst(CommandLine root) {
+        List<String> commands =
+                List.of(
+                        UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING,
+                        UsageMessageSpec.SECTION_KEY_COMMAND_LIST);
+        List<String> sections = new ArrayList<>(root.getHelpSectionKeys());
+        sections.removeAll(commands);
+        sections.addAll(
+                sections.indexOf(UsageMessageSpec.SECTION_KEY_DESCRIPTION_HEADING), commands);
+        root.getCommandSpec().usageMessage().sectionKeys(sections);
     }
 
     /**
@@ -128,6 +143,9 @@ final class CommandLineFactory {
                         .versionProvider(new Version());
         spec.usageMessage()
                 .width(HELP_WIDTH_COLUMNS)
+                .customSynopsis("sierradb COMMAND [ARGUMENT...]", "   or: sierradb [FLAG...]")
+                .commandListHeading("%nCommands:%n")
+                .descriptionHeading("%nWithout a command:%n")
                 .description(
                         "Run the SierraDB server, an event store that speaks the Redis protocol.",
                         "Flags override environment variables such as SIERRA_SYNC_POLICY, and"

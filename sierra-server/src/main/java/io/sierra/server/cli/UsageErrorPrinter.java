@@ -1,7 +1,9 @@
 package io.sierra.server.cli;
 
 import java.io.PrintWriter;
+import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
@@ -17,6 +19,10 @@ final class UsageErrorPrinter {
                     "--bind", "--client-address HOST:9090",
                     "--data-dir", "--dir DIRECTORY",
                     "--requirepass", "the variable SIERRA_ACCESS_PASSWORD");
+
+    /** Picocli lists the constants of an enum as Java prints them. */
+    private static final Pattern CHOICES =
+            Pattern.compile("one of \\[([\\w, ]+)] \\(case-insensitive\\) but was");
 
     private UsageErrorPrinter() {}
 
@@ -51,7 +57,11 @@ final class UsageErrorPrinter {
                             : unmatched.isUnknownOption() ? "unknown flag" : "unexpected argument";
             return "%s '%s'".formatted(what, unmatched.getUnmatched().getFirst());
         }
-        String text = String.valueOf(error.getMessage());
+        String text = String.valueOf(error.getMessage()).replace("option option", "option");
+        text =
+                CHOICES.matcher(text)
+                        .replaceFirst(choices ->
+                                "one of " + choices.group(1).toLowerCase(Locale.ROOT) + ", not");
         return Character.toLowerCase(text.charAt(0)) + text.substring(1);
     }
 }

@@ -5,7 +5,9 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParseResult;
 
 /** Exposes the command-line definition to the generators of the reference manual. */
 public final class CommandSpecs {
@@ -13,13 +15,22 @@ public final class CommandSpecs {
 
     /** The command {@code sierradb} with its subcommands. */
     public static CommandSpec root() {
+        return parserFor().getCommandSpec();
+    }
+
+    /** Parses a command line as {@link Main} does, without running the command. */
+    public static ParseResult parse(String... arguments) {
+        return parserFor(arguments).parseArgs(arguments);
+    }
+
+    static CommandLine parserFor(String... arguments) {
         Host host = new Host(Map.of(), Path.of("."), Path.of("."), "Linux", 2);
         ServerLauncher none =
                 _ -> {
                     throw new IllegalStateException("nothing is started here");
                 };
-        return CommandLineFactory.create(host, new RunServerCommand(host, none, new StopSignal()))
-                .getCommandSpec();
+        return CommandLineFactory.create(
+                host, new RunServerCommand(host, none, new StopSignal()), arguments);
     }
 
     /** Returns the long name of the server flag that overrides a setting, if there is one. */

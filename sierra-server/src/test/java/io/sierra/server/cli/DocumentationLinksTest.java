@@ -1,9 +1,7 @@
 package io.sierra.server.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.sierra.server.config.Host;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,13 +9,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks the links and commands in the documentation, and references to it from the code. */
+/** Checks the links in the documentation, and references to it from the code. */
 @IntegrationTest
 class DocumentationLinksTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
@@ -45,10 +42,6 @@ class DocumentationLinksTest {
     private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
     private static final Pattern CLASS_NAME = Pattern.compile("`(\\w+)`");
-    private static final Pattern COMMAND =
-            Pattern.compile("(?m)^(?: {4}.* |\\$ (?:\\w+=\\S+ )?)?(?:\\S*/)?sierradb (.*)$");
-    private static final Pattern WORD = Pattern.compile("(?:\"[^\"]*\"|'[^']*'|\\S)+");
-    private static final Pattern REDIRECTION = Pattern.compile(" *[<>|&].*");
 
     /** References such as docs/internals/testing.md#tiers. */
     private static final Pattern REFERENCE =
@@ -119,35 +112,6 @@ class DocumentationLinksTest {
         Path file = ROOT.resolve(reference.group(1));
         String anchor = reference.group(2);
         return Files.exists(file) && (anchor == null || hasAnchor(file, anchor));
-    }
-
-    @Test
-    void documentedCommandLinesParse() throws IOException {
-        Host host = new Host(Map.of(), ROOT, ROOT, "Linux", 2);
-        ServerLauncher none =
-                settings -> {
-                    throw new IllegalStateException("nothing is started here");
-                };
-        int count = 0;
-        List<Path> pages = new ArrayList<>(pages());
-        pages.add(ROOT.resolve("deploy/systemd/sierradb.service"));
-        for (Path page : pages) {
-            for (MatchResult command : matches(COMMAND, Files.readString(page))) {
-                count++;
-                String arguments = REDIRECTION.matcher(command.group(1)).replaceAll("");
-                String[] words =
-                        WORD.matcher(arguments)
-                                .results()
-                                .map(MatchResult::group)
-                                .toArray(String[]::new);
-                RunServerCommand server = new RunServerCommand(host, none, new StopSignal());
-                assertThatCode(() ->
-                                CommandLineFactory.create(host, server, words).parseArgs(words))
-                        .as("%s: %s", ROOT.relativize(page), command.group())
-                        .doesNotThrowAnyException();
-            }
-        }
-        assertThat(count).isGreaterThan(10);
     }
 
     private static List<Path> pages() throws IOException {

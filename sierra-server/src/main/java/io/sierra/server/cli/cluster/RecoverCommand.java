@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "recover",
         description = {
-            "Let one node continue alone after the quorum is permanently lost.",
+            "Start a new cluster from one stopped node, and discard the data of all other nodes.",
             "If other nodes survive, use `cluster recover-partitions`, which keeps their data. This"
                     + " command reports which events may be missing and asks for confirmation.",
             "Stop the node first. Never start the other nodes with their old data. Start them with"

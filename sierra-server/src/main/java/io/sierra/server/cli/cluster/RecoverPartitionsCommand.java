@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "recover-partitions",
         description = {
-            "Recover the partitions that have permanently lost their quorum.",
+            "Use all surviving, running nodes to recover the partitions without a quorum.",
             "Each such partition continues from its most complete copy on any running node."
                     + " Partitions with a quorum are unchanged. The command first prints what each"
                     + " partition keeps and may lose, and asks for confirmation.",

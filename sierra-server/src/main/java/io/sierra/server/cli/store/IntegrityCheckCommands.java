@@ -3,6 +3,7 @@ package io.sierra.server.cli.store;
 import io.sierra.server.cli.tool.Progress;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
+import io.sierra.server.text.internal.ExceptionText;
 import io.sierra.storage.check.CheckCounts;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
@@ -62,7 +63,7 @@ final class IntegrityCheckCommands {
 
         private int couldNotRun(@Nullable Object reason) {
             clearProgress();
-            err().println("sierradb: " + reason);
+            err().println("sierradb: " + ExceptionText.withoutClassNames(String.valueOf(reason)));
             err().flush();
             return EXIT_NOT_RUN;
         }
@@ -71,7 +72,7 @@ final class IntegrityCheckCommands {
     @Command(
             name = "verify",
             description = {
-                "Check all data in a store for corruption.",
+                "Check a whole store for corruption: all events, indexes and stream versions.",
                 "The command checks every frame, the chain of frames in each partition, every"
                     + " index, stream versions and event ids. It changes nothing, and you can run"
                     + " it while a server is running."
@@ -102,7 +103,7 @@ final class IntegrityCheckCommands {
     @Command(
             name = "scrub",
             description = {
-                "Verify the checksums of the sealed segments in a store.",
+                "Check only the checksums of sealed segments, which is faster than verify.",
                 "The command reads the segments from the disk, like the background scrub of the"
                     + " server. It changes nothing, and you can run it while a server is running."
             },

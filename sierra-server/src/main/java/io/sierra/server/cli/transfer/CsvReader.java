@@ -18,12 +18,10 @@ import java.io.InputStreamReader;
 import java.io.OutputStreamWriter;
 import java.io.Reader;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads CSV with a header. Bytes pass through as ISO 8859-1, and are validated with the record. */
@@ -47,15 +45,25 @@ final class CsvReader implements RecordReader {
     private long nextLineNumber = 1;
 
     /** Creates a reader that detects the separator, and without a format also the escapes. */
-    CsvReader(InputStream in, String head, @Nullable ImportFormat format, int maxBytes)
+    CsvReader(
+            InputStream raw,
+            LineSyntax syntax,
+            @Nullable ImportFormat format,
+            int maxBytes,
+            Consumer<String> notes)
             throws IOException {
-        String first = head.lines().findFirst().orElse("");
-        char separator =
-                Stream.of(',', ';', '\t', '|')
-                        .max(
-                                Comparator.comparingLong(
-                                        c -> first.chars().filter(next -> next == c).count()))
-                        .orElseThrow();
+        InputStream in = new BufferedInputStream(raw);
+        in.mark(EventFile.HEAD_BYTES);
+        String head = new String(in.readNBytes(EventFile.HEAD_BYTES), ISO_8859_1);
+        in.reset();
+        CsvHeader found = CsvHeader.find(head, syntax);
+        in.skipNBytes(found.above().length());
+        nextLineNumber += found.above().lines().count();
+        if (!found.above().matches("\\s*(sep=.\\s*)?")) { // Excel names the separator
+            notes.accept("skipped the text above the header in line " + nextLineNumber);
+        }
+        String first = found.row();
+        char separator = found.separator();
         isDetected = format == null;
         isAmbiguous = isDetected && separator == '\t' && !head.contains("\"{\"\"");
         hasEscapes =
@@ -70,9 +78,7 @@ final class CsvReader implements RecordReader {
                         .build();
         parser =
                 factory.createParser(
-                        hasEscapes
-                                ? maskingEscapes(new BufferedInputStream(in))
-                                : new InputStreamReader(in, ISO_8859_1));
+                        hasEscapes ? maskingEscapes(in) : new InputStreamReader(in, ISO_8859_1));
         CsvSchema schema = CsvSchema.emptySchema().withColumnSeparator(separator);
         boolean isUnquoted = hasEscapes && separator == '\t' && !first.startsWith("\"");
         parser.setSchema(isUnquoted ? schema.withoutQuoteChar() : schema);
@@ -147,10 +153,8 @@ final class CsvReader implements RecordReader {
                 JsonText.FACTORY.createGenerator(new OutputStreamWriter(record, ISO_8859_1))) {
             json.writeStartObject();
             for (int i = 0; i < row.size(); i++) {
-                String column = header.get(i).strip();
-                String lower = column.toLowerCase(Locale.ROOT).replace(' ', '_');
                 json.writeStringField(
-                        LineSyntax.MAPPABLE.contains(lower) ? lower : column,
+                        CsvHeader.columnOf(header.get(i)),
                         NULLS.contains(row.get(i)) ? null : row.get(i));
             }
             json.writeEndObject();

@@ -13,9 +13,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Reads an import file record by record, decompressing gzip if necessary. */
@@ -29,7 +32,7 @@ final class EventFile implements AutoCloseable {
 
     private static final Pattern GZIP_SUFFIX = Pattern.compile("\\.gz$", Pattern.CASE_INSENSITIVE);
 
-    private static final int HEAD_BYTES = 1 << 15;
+    static final int HEAD_BYTES = 1 << 15;
     private static final int MAX_NOTES = 50;
 
     private final String name;
@@ -40,6 +43,11 @@ final class EventFile implements AutoCloseable {
     private final String recordName;
     private final LineSyntax syntax;
     private final Set<String> notes = new LinkedHashSet<>();
+
+    /** By column, the fields that {@code --map} assigns and that no line has had so far. */
+    private final Map<String, String> absentColumns = new TreeMap<>();
+
+    private boolean hasEvents;
     private final long lengthBytes;
     private @Nullable IOException failure;
 
@@ -56,7 +64,8 @@ final class EventFile implements AutoCloseable {
             @Nullable String source,
             InputStream raw,
             long lengthBytes,
-            ImportOptions options)
+            ImportOptions options,
+            DateColumn dates)
             throws IOException {
         this.name = name;
         this.source = source;
@@ -68,16 +77,21 @@ final class EventFile implements AutoCloseable {
             String head = headOf(input);
             ImportFormat format =
                     Objects.requireNonNullElseGet(options.format(), () -> ImportFormat.of(head));
+            syntax = options.syntaxOf(format, dates);
+            absentColumns.putAll(syntax.fields());
             lines =
                     switch (format) {
                         case JSONL -> input;
                         case JSON -> new JsonArrayReader(input.remaining(), MAX_LINE_BYTES);
                         case CSV, MYSQL ->
                                 new CsvReader(
-                                        input.remaining(), head, options.format(), MAX_LINE_BYTES);
+                                        input.remaining(),
+                                        syntax,
+                                        options.format(),
+                                        MAX_LINE_BYTES,
+                                        notes::add);
                     };
             recordName = format == ImportFormat.JSON ? "element" : "line";
-            syntax = options.syntaxOf(format);
         } catch (IOException | RuntimeException e) {
             text.close();
             throw e;
@@ -85,18 +99,20 @@ final class EventFile implements AutoCloseable {
     }
 
     /** Opens a file; throws CommandFailedException if it has an {@link UnsupportedImportFormat}. */
-    static EventFile open(Path file, ImportOptions options) throws IOException {
+    static EventFile open(Path file, ImportOptions options, DateColumn dates) throws IOException {
         return new EventFile(
                 file.toString(),
                 sourceOf(file),
                 Files.newInputStream(file),
                 Files.size(file),
-                options);
+                options,
+                dates);
     }
 
     /** Wraps an input stream of unknown length. */
-    static EventFile of(String name, InputStream in, ImportOptions options) throws IOException {
-        return new EventFile(name, /* source= */ null, in, -1, options);
+    static EventFile of(String name, InputStream in, ImportOptions options, DateColumn dates)
+            throws IOException {
+        return new EventFile(name, /* source= */ null, in, -1, options, dates);
     }
 
     /** Returns the source name for derived ids, or null for a pipe such as /dev/fd/63. */
@@ -131,14 +147,37 @@ final class EventFile implements AutoCloseable {
     }
 
     EventLine parse(ChunkedBuffer line) throws BadLineException {
-        return EventLineReader.read(
-                line,
-                syntax,
-                note -> {
-                    if (notes.size() < MAX_NOTES) {
-                        notes.add(note);
-                    }
-                });
+        EventLine event =
+                EventLineReader.read(
+                        line,
+                        syntax,
+                        note -> {
+                            if (notes.size() < MAX_NOTES) {
+                                notes.add(note);
+                            }
+                        },
+                        field -> absentColumns.values().remove(field));
+        hasEvents = true;
+        return event;
+    }
+
+    /** Returns true if events were parsed, but none had one of the columns of {@code --map}. */
+    boolean lacksMappedColumn() {
+        return hasEvents && !absentColumns.isEmpty();
+    }
+
+    /** Throws if a column of {@code --map} is misspelled; call after the last line. */
+    void requireMappedColumns() {
+        if (lacksMappedColumn()) {
+            throw new CommandFailedException(
+                    "--map names the column %s, but no event of %s has that column%s"
+                            .formatted(
+                                    absentColumns.keySet().iterator().next(),
+                                    name,
+                                    notes.stream()
+                                            .map("; "::concat)
+                                            .collect(Collectors.joining())));
+        }
     }
 
     /** Returns the distinct warnings about the lines that were parsed. */

@@ -61,6 +61,11 @@ final class EventIdGenerator {
                 .toUuid();
     }
 
+    /** Returns false if an application or the server has generated the id. */
+    static boolean mayBeDerived(String id) {
+        return UUID.fromString(id).version() == 8;
+    }
+
     /** Fails with a clear message if growing the table would run out of heap. */
     private void requireHeapSpace() {
         long grownBytes = 3L * occurrences.capacity() * ENTRY_BYTES; // the old and the new table

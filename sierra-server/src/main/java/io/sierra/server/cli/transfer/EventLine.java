@@ -1,6 +1,11 @@
 package io.sierra.server.cli.transfer;
 
+import io.sierra.client.resp.RespValue;
 import io.sierra.storage.erase.Erasure;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +52,31 @@ record EventLine(
     /** Returns true if the line has a stream version and {@code version} differs from it. */
     boolean isRenumberedAs(long version) {
         return streamVersion >= 0 && version >= 0 && version != streamVersion;
+    }
+
+    /** Returns the fields in which a stored event differs. Erased contents are not compared. */
+    List<String> differencesFrom(RespValue.Dictionary stored) throws IOException {
+        boolean isStoredErased = stored.entries().containsKey(EventLineReader.ERASED);
+        List<String> fields = new ArrayList<>();
+        if (!name.equals(stored.text(isStoredErased && !isErased() ? "erased" : "event_name"))) {
+            fields.add("name");
+        }
+        if (timestampMillis != null && timestampMillis != stored.number("timestamp")) {
+            fields.add("timestamp");
+        }
+        if (!isStoredErased && !Arrays.equals(payload, stored.bytes("payload"))) {
+            fields.add("payload");
+        }
+        if (!isStoredErased && !Arrays.equals(metadata, stored.bytes("metadata"))) {
+            fields.add("metadata");
+        }
+        return fields;
+    }
+
+    /** Returns a command that reads as much of the stream's next event as a comparison needs. */
+    List<Object> scanFrom(long version) {
+        int bytes = Math.max(payload.length, metadata.length) + 1;
+        return StreamRef.of(this).command("ESCAN", version, "+", "COUNT", 1, "PREVIEW", bytes);
     }
 
     /** Returns this event as an export would write it after erasure. */

@@ -24,7 +24,6 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -79,6 +78,7 @@ final class EventLineReader {
     private final JsonParser parser;
     private final LineSyntax syntax;
     private final Consumer<String> notes;
+    private final Consumer<String> onField;
     private final List<String> columns = new ArrayList<>();
     private final List<String> unknown = new ArrayList<>();
     private final Set<String> seen = new HashSet<>();
@@ -96,21 +96,30 @@ final class EventLineReader {
     private long partitionSequence = -1;
 
     private EventLineReader(
-            ChunkedBuffer line, JsonParser parser, LineSyntax syntax, Consumer<String> notes) {
+            ChunkedBuffer line,
+            JsonParser parser,
+            LineSyntax syntax,
+            Consumer<String> notes,
+            Consumer<String> onField) {
+        this.onField = onField;
         this.line = line;
         this.parser = parser;
         this.syntax = syntax;
         this.notes = notes;
     }
 
-    /** Parses a line. Reports to {@code notes} what may not be read as intended. */
-    static EventLine read(ChunkedBuffer line, LineSyntax syntax, Consumer<String> notes)
+    /**
+     * Parses a line. Reports to {@code notes} what may not be read as intended, and to {@code
+     * onField} each field that the line has.
+     */
+    static EventLine read(
+            ChunkedBuffer line, LineSyntax syntax, Consumer<String> notes, Consumer<String> onField)
             throws BadLineException {
         if (!line.isUtf8()) {
             throw new BadLineException("the line is not UTF-8");
         }
         try (JsonParser parser = FACTORY.createParser(line.stream())) {
-            return new EventLineReader(line, parser, syntax, notes).read();
+            return new EventLineReader(line, parser, syntax, notes, onField).read();
         } catch (StreamConstraintsException e) {
             throw new BadLineException(
                     "a string exceeds the memory limit of %,d characters;"
@@ -143,6 +152,7 @@ final class EventLineReader {
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             columns.add(parser.currentName());
             String field = syntax.fieldOf(parser.currentName());
+            onField.accept(field);
             if (!field.isEmpty() && !seen.add(field.replace("_base64", ""))) {
                 throw new BadLineException(field + " is given twice");
             }
@@ -239,13 +249,6 @@ final class EventLineReader {
                             .formatted(unknown.getFirst(), String.join(", ", LineSyntax.MAPPABLE)));
         }
         unknown.forEach(column -> notes.accept("the column " + column + " is not imported"));
-        for (Map.Entry<String, String> mapped : syntax.fields().entrySet()) {
-            if (!seen.contains(mapped.getValue().replace("_base64", ""))) {
-                throw new BadLineException(
-                        "--map names the column %s, but the columns are %s"
-                                .formatted(mapped.getKey(), columns));
-            }
-        }
     }
 
     /** Decodes PostgreSQL's hexadecimal format of bytea, such as {@code \x7b7d}. */
@@ -352,11 +355,14 @@ final class EventLineReader {
                         : syntax.unit();
         String unitProblem = unit == null ? TimestampParser.unitProblemOf(timestamp) : null;
         if (unitProblem != null) {
-            throw new BadLineException("timestamp " + unitProblem + TimestampParser.UNIT_HINT);
+            throw new BadLineException(
+                    "timestamp " + unitProblem + TimestampParser.hintFor(timestamp));
         }
         try {
             return TimestampParser.parse(
-                    timestamp, unit == null ? TimestampUnit.MILLISECONDS : unit, syntax.zone());
+                    syntax.dates().toIso(timestamp),
+                    unit == null ? TimestampUnit.MILLISECONDS : unit,
+                    syntax.zone());
         } catch (IllegalArgumentException e) {
             String hint =
                     String.valueOf(e.getMessage()).startsWith("must have an offset")

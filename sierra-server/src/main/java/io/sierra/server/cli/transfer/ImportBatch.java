@@ -48,7 +48,16 @@ final class ImportBatch {
     private static final long EMPTY = -1;
 
     /** An event and its line; {@code isAdjusted} marks a snapshot whose version was changed. */
-    record Item(EventFile.Location location, EventLine event, boolean isAdjusted, int fraction) {
+    record Item(
+            EventFile.Location location,
+            EventLine event,
+            boolean isAdjusted,
+            int fraction,
+            boolean hasDerivedId) {
+        Item(EventFile.Location location, EventLine event, boolean isAdjusted, int fraction) {
+            this(location, event, isAdjusted, fraction, /* hasDerivedId= */ false);
+        }
+
         Item(EventFile.Location location, EventLine event) {
             this(location, event, /* isAdjusted= */ false, /* fraction= */ 0);
         }
@@ -302,7 +311,7 @@ final class ImportBatch {
      * be stored with its contents or former name, and an earlier import may have adjusted a
      * snapshot.
      */
-    private static boolean mayDiffer(Item item) {
+    static boolean mayDiffer(Item item) {
         return item.event().isErased() || (isSnapshot(item.event()) && !item.isAdjusted());
     }
 

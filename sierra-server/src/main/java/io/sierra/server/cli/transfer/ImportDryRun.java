@@ -63,7 +63,9 @@ final class ImportDryRun {
     private void record(ImportBatch.Item item, long version, StreamBounds bounds) {
         EventLine line = item.event();
         boolean hasSnapshots = prescan.hasSnapshotsOf(StreamRef.of(line));
-        if (version == ExistingEventIdProbe.MISSING) {
+        if (prescan.isStoredUnderOtherId(item)) {
+            reimports.onStored(item, bounds.first(), bounds);
+        } else if (version == ExistingEventIdProbe.MISSING) {
             reimports.onMissing(item, bounds);
             if (hasSnapshots) {
                 predictor.onMissing(line, bounds);

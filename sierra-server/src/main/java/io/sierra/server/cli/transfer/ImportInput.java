@@ -1,6 +1,9 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.server.cli.tool.CommandFailedException;
+import java.io.BufferedInputStream;
+import java.io.EOFException;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -18,7 +21,9 @@ final class ImportInput implements AutoCloseable {
     private final @Nullable Path path;
 
     private final @Nullable Long modifiedMillis;
+    private final DateColumn dates = new DateColumn(this::parseAll);
     private @Nullable TempFile copy;
+    private @Nullable InputStream pipe;
 
     /** Checks, without consuming a pipe, that the input is readable and in a supported format. */
     ImportInput(String argument, ImportOptions options) throws IOException {
@@ -29,7 +34,7 @@ final class ImportInput implements AutoCloseable {
             throw new CommandFailedException("cannot read " + path);
         }
         if (path != null && Files.isRegularFile(path)) {
-            EventFile.open(path, options).close();
+            EventFile.open(path, options, dates).close();
             modifiedMillis = Files.getLastModifiedTime(path).toMillis();
         } else {
             modifiedMillis = null;
@@ -45,7 +50,7 @@ final class ImportInput implements AutoCloseable {
         if (isRepeatable()) {
             return;
         }
-        try (InputStream in = path == null ? System.in : Files.newInputStream(path)) {
+        try (InputStream in = pipe()) {
             copy = new TempFile();
             in.transferTo(copy.output());
         } catch (IOException e) {
@@ -60,11 +65,78 @@ final class ImportInput implements AutoCloseable {
 
     EventFile open() throws IOException {
         if (copy != null) {
-            return EventFile.of(name, copy.input(), options);
+            return EventFile.of(name, copy.input(), options, dates);
         }
-        return path == null
-                ? EventFile.of(name, System.in, options)
-                : EventFile.open(path, options);
+        return path == null || modifiedMillis == null
+                ? EventFile.of(name, pipe(), options, dates)
+                : EventFile.open(path, options, dates);
+    }
+
+    private InputStream pipe() throws IOException {
+        if (pipe == null) {
+            pipe = new BufferedInputStream(path == null ? System.in : Files.newInputStream(path));
+        }
+        return pipe;
+    }
+
+    /**
+     * Returns true if the first event of a pipe cannot be judged without the later lines: it has a
+     * version, an order of day and month, or lacks a mapped column. Does not consume the pipe.
+     */
+    boolean needsWholeFile(boolean comparesVersions) throws IOException {
+        if (isRepeatable()) {
+            return false;
+        }
+        InputStream in = pipe();
+        in.mark(Integer.MAX_VALUE);
+        DateColumn firstDates = new DateColumn(() -> {});
+        InputStream unclosable =
+                new FilterInputStream(in) {
+                    @Override
+                    public void close() {}
+                };
+        try (EventFile file = EventFile.of(name, unclosable, options, firstDates)) {
+            for (int i = 0; i < Importer.BATCH_LINES && !firstDates.dependsOnOrder(); i++) {
+                EventLine first = parseNext(file);
+                if (first != null) {
+                    return (comparesVersions && options.checksVersionOf(first))
+                            || file.lacksMappedColumn()
+                            || firstDates.dependsOnOrder();
+                }
+            }
+        } catch (EOFException _) {
+            // The pipe has no valid event.
+        } finally {
+            in.reset();
+            in.mark(0);
+        }
+        return firstDates.dependsOnOrder();
+    }
+
+    /** Shows every date of the file to {@link #dates}. */
+    private void parseAll() {
+        if (isRepeatable()) {
+            try (EventFile file = open()) {
+                while (true) {
+                    var _ = parseNext(file);
+                }
+            } catch (IOException _) {
+                // The file has ended. The pass that needs the dates reports a read error.
+            }
+        }
+    }
+
+    /** Returns null for a blank or invalid line, and throws EOFException after the last line. */
+    private static @Nullable EventLine parseNext(EventFile file) throws IOException {
+        ChunkedBuffer line = CheckpointImporter.nextLineOrNull(file);
+        if (line == null) {
+            throw new EOFException();
+        }
+        try {
+            return line.isBlank() ? null : file.parse(line);
+        } catch (BadLineException _) {
+            return null;
+        }
     }
 
     @Override

@@ -79,7 +79,14 @@ final class ImportLineSelector {
             deleted++;
         }
         EventLine selected = surviving == null ? null : select(surviving, line, file);
-        return selected == null ? null : new ImportBatch.Item(file.location(), selected);
+        return selected == null
+                ? null
+                : new ImportBatch.Item(
+                        file.location(),
+                        selected,
+                        /* isAdjusted= */ false,
+                        /* fraction= */ 0,
+                        /* hasDerivedId= */ read.eventId() == null);
     }
 
     interface BatchHandler {

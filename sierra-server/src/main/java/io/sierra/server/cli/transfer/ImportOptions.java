@@ -3,7 +3,9 @@ package io.sierra.server.cli.transfer;
 import java.time.ZoneId;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -47,7 +49,7 @@ final class ImportOptions {
             names = "--ignore-versions",
             description =
                     "Append in the order of the file, even if stream_version contradicts that"
-                            + " order.")
+                            + " order or the stored events.")
     private boolean ignoresVersions;
 
     @Option(
@@ -56,7 +58,7 @@ final class ImportOptions {
             converter = TimestampUnit.Converter.class,
             description =
                     "Unit of numeric timestamps: s, ms, us or ns. By default, the unit is ms, and a"
-                            + " number that can only be seconds is rejected.")
+                            + " number that looks like seconds or a date is rejected.")
     private @Nullable TimestampUnit timestampUnit;
 
     @Option(
@@ -76,8 +78,8 @@ final class ImportOptions {
             paramLabel = "WORD",
             description =
                     "Source name from which the ids of lines without event_id are derived."
-                        + " Identical lines from two sources become two events. Default: the file"
-                        + " name.")
+                        + " Identical lines from two sources become two events, unless they have"
+                        + " versions. Default: the file name.")
     private @Nullable String source;
 
     @Option(
@@ -122,8 +124,8 @@ final class ImportOptions {
     }
 
     boolean hasValidMap() {
-        return LineSyntax.MAPPABLE.containsAll(columns.keySet())
-                && fieldsByColumn().size() == columns.size();
+        return LineSyntax.MAPPABLE.containsAll(fieldsByColumn().values())
+                && Set.copyOf(fieldsByColumn().values()).size() == columns.size();
     }
 
     private Map<String, String> fieldsByColumn() {
@@ -132,18 +134,23 @@ final class ImportOptions {
                         Comparator.comparing(
                                 (String column) -> column.replace(' ', '_'),
                                 String.CASE_INSENSITIVE_ORDER));
-        columns.forEach((field, column) -> fields.put(column, field));
+        columns.forEach((field, column) -> fields.put(column, field.toLowerCase(Locale.ROOT)));
         return fields;
     }
 
-    LineSyntax syntaxOf(ImportFormat actual) {
+    LineSyntax syntaxOf(ImportFormat actual, DateColumn dates) {
         boolean isTable = actual != ImportFormat.JSONL || !columns.isEmpty();
         return new LineSyntax(
                 timestampUnit,
                 zone,
                 fieldsByColumn(),
                 bytea == null && isTable ? LineSyntax.Bytea.DECODE : bytea,
-                isTable);
+                isTable,
+                dates);
+    }
+
+    boolean ignoresVersions() {
+        return ignoresVersions;
     }
 
     /** Returns true if the line's version must follow the earlier versions of its stream. */

@@ -3,10 +3,11 @@ package io.sierra.server.cli.transfer;
 import io.sierra.server.groups.PositionStreams;
 import java.util.HashSet;
 import java.util.Set;
+import org.agrona.collections.Long2LongHashMap;
 
 /**
- * The snapshots, tombstones and checkpoints that the validation found, which determine the further
- * checks of an import. Stays empty for a pipe that is read only once.
+ * The versions, snapshots, tombstones and checkpoints that the validation found, which determine
+ * the further checks of an import. Stays empty for a pipe that is read only once.
  */
 final class ImportPrescan {
 
@@ -14,9 +15,16 @@ final class ImportPrescan {
     private final Set<StreamRef> snapshots = new HashSet<>();
     private boolean hasCheckpoints;
     private long lines;
+    private long lowestVersion = Long.MAX_VALUE;
+
+    /** A sparse bit set of the numbers of the lines that are stored under another event id. */
+    private final Long2LongHashMap storedLines = new Long2LongHashMap(0);
 
     void add(EventFile.Location location, EventLine event, PartitionKeyMapper keyMapper) {
         lines = location.lineNumber();
+        if (event.streamVersion() >= 0 && !event.isExported()) {
+            lowestVersion = Math.min(lowestVersion, event.streamVersion());
+        }
         hasCheckpoints |= PositionStreams.hasPositions(event.stream(), event.name());
         SnapshotLine snapshot = SnapshotLine.of(event);
         if (snapshot != null) {
@@ -30,6 +38,24 @@ final class ImportPrescan {
 
     ImportTombstoneIndex tombstones() {
         return tombstones;
+    }
+
+    boolean hasVersions() {
+        return lowestVersion != Long.MAX_VALUE;
+    }
+
+    /** Returns 0 if a line has version 0, and otherwise 1. */
+    int versionBase() {
+        return lowestVersion == 0 ? 0 : 1;
+    }
+
+    void markStored(long line) {
+        storedLines.put(line / Long.SIZE, storedLines.get(line / Long.SIZE) | 1L << line);
+    }
+
+    boolean isStoredUnderOtherId(ImportBatch.Item item) {
+        long line = item.location().lineNumber();
+        return (storedLines.get(line / Long.SIZE) & 1L << line) != 0;
     }
 
     boolean hasSnapshots() {

@@ -180,6 +180,7 @@ final class ImportValidator {
                             isStrict ? file.readLine() : CheckpointImporter.nextLineOrNull(file);
                     if (text == null) {
                         log.endPass("validated");
+                        file.requireMappedColumns();
                         return file.notes();
                     }
                     EventLine event = text.isBlank() ? null : keys.remap(file.parse(text));
@@ -208,6 +209,10 @@ final class ImportValidator {
             int pairs = text.doubledBackslashes();
             doubled = pairs < 0 ? -1 : doubled + Math.min(pairs, 1);
         }
+    }
+
+    long streams() {
+        return streams;
     }
 
     void print(PrintWriter out) {

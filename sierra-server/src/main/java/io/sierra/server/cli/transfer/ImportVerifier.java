@@ -4,7 +4,6 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.internal.SystemStreamKind;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -89,10 +88,21 @@ final class ImportVerifier implements ScanMerger.Receiver {
         UUID id = Objects.requireNonNull(line.eventId());
         StreamRef stream = new StreamRef(line.stream(), StreamRef.of(line).keyBy(keyRule).toUuid());
         long previous = versions.get(stream.hash());
-        if (reply instanceof RespValue.Null) {
-            return "the store has no event " + id;
+        RespValue.Dictionary stored;
+        if (!(reply instanceof RespValue.Null)) {
+            stored = reply.asDictionary();
+        } else {
+            // A derived id also depends on the file name and on columns that are not imported.
+            List<RespValue.Dictionary> next =
+                    item.hasDerivedId() && options.checksVersionOf(line)
+                            ? StreamRef.eventsOf(link.call(line.scanFrom(previous + 1)))
+                            : List.of();
+            if (next.isEmpty() || !line.differencesFrom(next.getFirst()).isEmpty()) {
+                return "the store has no event " + id;
+            }
+            stored = next.getFirst();
+            id = UUID.fromString(stored.text("event_id"));
         }
-        RespValue.Dictionary stored = reply.asDictionary();
         if (!stream.equals(
                 new StreamRef(
                         stored.text("stream_id"), UUID.fromString(stored.text("partition_key"))))) {
@@ -120,20 +130,14 @@ final class ImportVerifier implements ScanMerger.Receiver {
 
     private @Nullable String differingField(EventLine line, RespValue.Dictionary stored)
             throws IOException {
-        if (!line.name().equals(stored.text("event_name"))) {
+        if (stored.entries().containsKey(EventLineReader.ERASED) && !line.isErased()) {
             return "name";
         }
-        if (line.timestampMillis() != null
-                && line.timestampMillis() != stored.number("timestamp")) {
-            return "timestamp";
-        }
-        if (!Arrays.equals(line.payload(), stored.bytes("payload"))) {
-            return "payload";
-        }
         boolean isAdjusted = options.renumbers() && SnapshotLine.of(line) != null;
-        return isAdjusted || Arrays.equals(line.metadata(), stored.bytes("metadata"))
-                ? null
-                : "metadata";
+        return line.differencesFrom(stored).stream()
+                .filter(field -> !(isAdjusted && field.equals("metadata")))
+                .findFirst()
+                .orElse(null);
     }
 
     /** Marks a stored event as matched; returns false if it already was. */

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Appends the events of a file to a server, preserving their order within each stream. */
@@ -93,12 +94,16 @@ final class Importer implements AutoCloseable {
 
     /**
      * Validates the input before anything is stored. Returns false if it has bad lines, and throws
-     * if the import needs an option from the user. A pipe is read in advance only if the store or
-     * the options require it.
+     * if the import needs an option from the user. A pipe is read in advance only if the store, the
+     * options or its first event require it.
      */
     boolean check() throws IOException {
         boolean canExpire = StreamBounds.canExpire(link);
-        if (canExpire || options.renumbers() || options.erases()) {
+        boolean isEmpty = StoreVersionCheck.isEmpty(link);
+        if (canExpire
+                || options.renumbers()
+                || options.erases()
+                || input.needsWholeFile(!isEmpty)) {
             input.makeRepeatable();
         }
         if (!input.isRepeatable()) {
@@ -107,16 +112,23 @@ final class Importer implements AutoCloseable {
         }
         boolean isStrict = !options.skipsBad() && input.modifiedMillis() != null;
         PartitionKeyMapper keys = new PartitionKeyMapper(keyRule);
-        new ImportValidator(input, options, keyRule, link.partitionCount(), log)
-                .validate(
-                        isStrict,
-                        ImportValidator.TABLE_BYTES,
-                        (location, event) -> {
-                            prescan.add(location, event, keys);
-                            if (isStrict) {
-                                checkSize(event);
-                            }
-                        });
+        ImportValidator validator =
+                new ImportValidator(input, options, keyRule, link.partitionCount(), log);
+        validator.validate(
+                isStrict,
+                ImportValidator.TABLE_BYTES,
+                (location, event) -> {
+                    prescan.add(location, event, keys);
+                    if (isStrict) {
+                        checkSize(event);
+                    }
+                });
+        if (log.problems() == 0
+                && prescan.hasVersions()
+                && !options.ignoresVersions()
+                && !isEmpty) {
+            checkVersions(validator.streams());
+        }
         failed = log.problems();
         if (failed > 0) {
             return false;
@@ -138,6 +150,26 @@ final class Importer implements AutoCloseable {
         }
         snapshots.expectMismatches(dryRun.mismatchedSnapshots());
         return true;
+    }
+
+    private void checkVersions(long streams) throws IOException {
+        var evidence = new StreamAlignment.Evidence(prescan.versionBase());
+        int slices =
+                (int) (streams * StoreVersionCheck.STREAM_BYTES / (2 * ImportValidator.TABLE_BYTES))
+                        + 1;
+        for (int slice : IntStream.range(0, slices).toArray()) {
+            StoreVersionCheck check =
+                    new StoreVersionCheck(
+                            link, options, keyRule, log, evidence, prescan::markStored);
+            try (EventFile file = input.open()) {
+                newSelector(_ -> {})
+                        .forEachBatch(file, log, items -> check.compare(items, slice, slices));
+                check.report(file);
+            }
+        }
+        if (log.problems() > 0) {
+            log.warn(StoreVersionCheck.REMEDY);
+        }
     }
 
     /** Asks the server whether it accepts an event that is larger than all events before. */
@@ -285,13 +317,12 @@ final class Importer implements AutoCloseable {
     }
 
     private void send(List<ImportBatch.Item> items) throws IOException {
+        List<ImportBatch.Item> unknown = new ArrayList<>(order.number(items));
+        unknown.removeIf(prescan::isStoredUnderOtherId);
+        alreadyStored += items.size() - unknown.size();
         ImportBatch batch =
                 new ImportBatch(
-                        order.number(items),
-                        order,
-                        this::onRejected,
-                        this::onStored,
-                        reimports::wasReached);
+                        unknown, order, this::onRejected, this::onStored, reimports::wasReached);
         try {
             sendAll(batch);
         } finally {

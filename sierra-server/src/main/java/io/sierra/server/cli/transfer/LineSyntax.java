@@ -19,7 +19,8 @@ record LineSyntax(
         @Nullable ZoneId zone,
         Map<String, String> fields,
         @Nullable Bytea bytea,
-        boolean isTable) {
+        boolean isTable,
+        DateColumn dates) {
     /** The fields that {@code --map} can assign. */
     static final List<String> MAPPABLE =
             List.of(

@@ -1,17 +1,17 @@
 package io.sierra.server.cli.transfer;
 
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
 
 /**
- * A private temporary file that is written once and then read by one reader at a time. On Unix it
- * is unlinked as soon as it is open, so a killed process leaves no event contents behind.
+ * A private temporary file that is written once and then read. On Unix it is unlinked as soon as it
+ * is open, so a killed process leaves no event contents behind.
  */
 final class TempFile implements AutoCloseable {
     private final FileChannel channel;
@@ -38,11 +38,23 @@ final class TempFile implements AutoCloseable {
         return Channels.newOutputStream(channel);
     }
 
-    /** Returns a stream that reads from the beginning. Closing it leaves the file open. */
-    InputStream input() throws IOException {
-        return new FilterInputStream(Channels.newInputStream(channel.position(0))) {
+    /** Returns an independent stream from the beginning. Closing it leaves the file open. */
+    InputStream input() {
+        return new InputStream() {
+            private long position;
+
             @Override
-            public void close() {}
+            public int read() throws IOException {
+                byte[] next = new byte[1];
+                return read(next, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(next[0]);
+            }
+
+            @Override
+            public int read(byte[] bytes, int offset, int length) throws IOException {
+                int count = channel.read(ByteBuffer.wrap(bytes, offset, length), position);
+                position += Math.max(0, count);
+                return count;
+            }
         };
     }
 

@@ -21,6 +21,17 @@ final class TimestampParser {
 
     private static final BigDecimal SECONDS_END = BigDecimal.valueOf(100_000_000_000L);
 
+    /** As milliseconds, these numbers would be in 1970, or between 1973 and 1979 with a time. */
+    private static final Pattern COMPACT_DATE =
+            Pattern.compile(
+                    "(?:(?:19|2[0-2])YMD(?:\\d{4}|\\d{6})?|YMD(?:\\d{6})?(?<!^[^12]\\d{11})|(?:DM|MD|[1-9]M|[1-9]D)(?:19|20)Y|(?:DM|MD)Y|(?:19|20)YM)(?:\\.0+)?"
+                            .replace("Y", "\\d\\d")
+                            .replace("M", "(?:0[1-9]|1[0-2])")
+                            .replace("D", "(?:0[1-9]|[12]\\d|3[01])"));
+
+    /** The days since 1900 with which spreadsheets store the dates from 1927 to 2173. */
+    private static final Pattern DAY_NUMBER = Pattern.compile("\\d{5}([.,]\\d+)?");
+
     static final String UNIT_HINT = "; specify the unit with --timestamps s, ms, us or ns";
 
     private static final BigDecimal MAX_MILLIS = BigDecimal.valueOf(Long.MAX_VALUE);
@@ -29,6 +40,10 @@ final class TimestampParser {
 
     /** Returns why a number is unlikely to be in milliseconds, or null if it is plausible. */
     static @Nullable String unitProblemOf(String text) {
+        String date = dateKindOf(text);
+        if (date != null) {
+            return "must be milliseconds since 1970, but %s looks like %s".formatted(text, date);
+        }
         if (!NUMBER.matcher(text).matches()) {
             return null;
         }
@@ -42,6 +57,21 @@ final class TimestampParser {
         return problem == null
                 ? null
                 : "must be milliseconds since 1970, but %s %s".formatted(text, problem);
+    }
+
+    /** Returns what an import can do about a {@link #unitProblemOf problem with the unit}. */
+    static String hintFor(String text) {
+        return dateKindOf(text) == null
+                ? UNIT_HINT
+                : "; write dates like 2024-05-06, or add --timestamps ms if the number is"
+                        + " milliseconds";
+    }
+
+    private static @Nullable String dateKindOf(String text) {
+        if (DAY_NUMBER.matcher(text).matches()) {
+            return "the day number of a spreadsheet";
+        }
+        return COMPACT_DATE.matcher(text).matches() ? "a date without separators" : null;
     }
 
     /** Parses a timestamp into Unix milliseconds; throws IllegalArgumentException if invalid. */

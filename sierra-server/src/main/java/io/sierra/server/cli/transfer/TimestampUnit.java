@@ -35,7 +35,7 @@ enum TimestampUnit {
         @Override
         public TimestampUnit convert(String text) {
             return Arrays.stream(values())
-                    .filter(unit -> unit.symbol.equals(text))
+                    .filter(unit -> unit.symbol.equalsIgnoreCase(text))
                     .findFirst()
                     .orElseThrow(() ->
                             new TypeConversionException(

@@ -109,6 +109,15 @@ final class EventLineReaderTest {
         "2023-11-15T00:13:20+02:00, , 1700000000000",
         "2023-11-14 17:13:20-0500, , 1700000000000",
         "2023-11-14t22:13z, s, 1699999980000",
+        "45418, ms, 45418",
+        "2023/11/14, , 1699920000000",
+        "14.11.2023, , 1699920000000",
+        "14 Nov 2023, , 1699920000000",
+        "14-NOV-2023, , 1699920000000",
+        "'November 14, 2023', , 1699920000000",
+        "11/14/2023 10:13:20 PM UTC, , 1700000000000",
+        "11/14/2023 12:00 am +00:00, , 1699920000000",
+        "14/11/2023 0:00Z, , 1699920000000",
         "2023-11-14, s, 1699920000000"
     })
     void read_timestamp_isConvertedToUnixMillis(String text, @Nullable String unit, long millis)
@@ -117,7 +126,7 @@ final class EventLineReaderTest {
 
         TimestampUnit given = unit == null ? null : new TimestampUnit.Converter().convert(unit);
         assertThat(read(line, given).timestampMillis()).isEqualTo(millis);
-        if (!text.contains("-")) {
+        if (text.matches("\\d+(\\.\\d+)?")) {
             String number = line.replace("\"%s\"".formatted(text), text);
             assertThat(read(number, given).timestampMillis()).isEqualTo(millis);
         }
@@ -149,8 +158,9 @@ final class EventLineReaderTest {
         byte[] line = "{\"stream\":\"é\",\"name\":\"n\"}".getBytes(StandardCharsets.ISO_8859_1);
 
         assertThatExceptionOfType(BadLineException.class)
-                .isThrownBy(
-                        () -> EventLineReader.read(ChunkedBuffer.of(line), syntax(null), _ -> {}))
+                .isThrownBy(() ->
+                        EventLineReader.read(
+                                ChunkedBuffer.of(line), syntax(null), _ -> {}, _ -> {}))
                 .withMessage("the line is not UTF-8");
     }
 
@@ -182,10 +192,13 @@ final class EventLineReaderTest {
     private static EventLine read(String line, @Nullable TimestampUnit unit)
             throws BadLineException {
         return EventLineReader.read(
-                ChunkedBuffer.of(line.getBytes(StandardCharsets.UTF_8)), syntax(unit), _ -> {});
+                ChunkedBuffer.of(line.getBytes(StandardCharsets.UTF_8)),
+                syntax(unit),
+                _ -> {},
+                _ -> {});
     }
 
     private static LineSyntax syntax(@Nullable TimestampUnit unit) {
-        return new LineSyntax(unit, null, Map.of(), null, false);
+        return new LineSyntax(unit, null, Map.of(), null, false, new DateColumn(() -> {}));
     }
 }

@@ -5,14 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.server.cli.CommandLineResult;
+import io.sierra.server.cli.CommandSpecs;
 import io.sierra.server.cli.tool.Progress;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -20,9 +23,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import picocli.CommandLine;
 
 /** Tests how files are read and validated, without a server. */
 final class ImportFormatTest {
@@ -46,7 +49,7 @@ final class ImportFormatTest {
                         "\ufeffStream;Name;Timestamp;Payload\r\n"
                                 + ";;;\r\n"
                                 + "s;N;2024-05-06 09:08:09.123;'{''a'':''é\\n''}'",
-                        "--timezone=Europe/Berlin"),
+                        "--timezone=europe/BERLIN"),
                 List.of(
                         "'stream','name','timestamp','payload','metadata'\n"
                                 + "'s','N','2024-05-06 07:08:09.123"
@@ -70,7 +73,7 @@ final class ImportFormatTest {
                             + "]\n"),
                 List.of(
                         "{'stream':'s','name':'N','timestamp':1714979289.123,'stream_version':1,'payload':'\\\\x7b2261223a22c3a95c6e227d'}",
-                        "--timestamps=s",
+                        "--timestamps=S",
                         "--bytea=decode"));
     }
 
@@ -101,6 +104,29 @@ final class ImportFormatTest {
                         "stream,name,data\ns,N,1",
                         "--map=payload=dta"),
                 List.of("line 4: the row has 1 values", "stream,name\ns,'a\nb'\ns"),
+                List.of(
+                        "--map names the column dta",
+                        "{'stream':'s','name':'N'}",
+                        "--map=payload=dta",
+                        "--skip-bad"),
+                List.of("a date without separators; write", "stream,name,timestamp\ns,N,20240506"),
+                List.of("a date without separators", "stream,name,timestamp\ns,N,202405060708"),
+                List.of("a date without separators", "stream,name,timestamp\ns,N,20240506070809"),
+                List.of("a date without separators", "stream,name,timestamp\ns,N,6052024"),
+                List.of("a date without separators", "stream,name,timestamp\ns,N,240506"),
+                List.of("--timestamps ms", "stream,name,timestamp\ns,N,45418"),
+                List.of("day number", "stream;name;timestamp\ns;N;45418,25"),
+                List.of(
+                        "the day or the month",
+                        "stream,name,timestamp\ns,N,01/02/2024\ns,N,02/02/2024"),
+                List.of(
+                        "different orders",
+                        "stream,name,timestamp\ns,N,31/01/2024\ns,N,01/31/2024",
+                        "--skip-bad"),
+                List.of("several rows", "Report\nstream,name\nname,stream\ns,N"),
+                List.of(
+                        "line 5: name has no value",
+                        "# 27' größe, 客户\r\n\r\nA,B,C\r\nstream;name\r\ns;"),
                 List.of("neither JSON nor CSV", "order-1,Placed"),
                 List.of("line 3: name has no value", "sep=;\nstream;name\ns;"),
                 List.of(
@@ -136,6 +162,43 @@ final class ImportFormatTest {
 
         assertThat(run.err()).contains(file.getFirst());
         assertThat(run.exitCode()).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"31/01/2024, 2024-02-01", "01/31/2024, 2024-01-02"})
+    void laterDate_decidesTheOrderOfDayAndMonth(String later, LocalDate first) throws IOException {
+        List<EventLine> events = new ArrayList<>();
+
+        validate(
+                List.of("stream,name,timestamp\ns,N,01/02/2024\ns,N," + later),
+                Long.MAX_VALUE,
+                events);
+
+        assertThat(events).hasSize(2);
+        assertThat(events.getFirst().timestampMillis()).isEqualTo(first.toEpochDay() * 86_400_000);
+    }
+
+    @Test
+    void titleRows_areSkippedWithANote() throws IOException {
+        CommandLineResult run =
+                check(
+                        List.of(
+                                "\ufeffOrders; May\n,,\n'客户','Type'\ns,N",
+                                "--map=STREAM=客户,name=type"));
+
+        assertThat(run.out()).startsWith("1 events in 1 streams, 0 invalid");
+        assertThat(run.err()).contains("above the header in line 3");
+    }
+
+    @Test
+    void mappedField_mayBeAbsentFromSomeEvents() throws IOException {
+        assertThat(
+                        check(
+                                        List.of(
+                                                "[{'stream':'s','name':'A'},{'stream':'s','name':'B','meta':1}]",
+                                                "--map=metadata=meta"))
+                                .out())
+                .startsWith("2 events in 1 streams, 0 invalid");
     }
 
     @Test
@@ -225,10 +288,12 @@ final class ImportFormatTest {
 
     private String validate(List<String> file, long tableBytes, List<EventLine> events)
             throws IOException {
-        ImportOptions options = new ImportOptions();
-        new CommandLine(options)
-                .setCaseInsensitiveEnumValuesAllowed(true)
-                .parseArgs(file.stream().skip(1).toArray(String[]::new));
+        String[] words =
+                Stream.concat(Stream.of("import", "-"), file.stream().skip(1))
+                        .toArray(String[]::new);
+        var mixins = CommandSpecs.parse(words).subcommand().commandSpec().mixins();
+        ImportOptions options =
+                (ImportOptions) Objects.requireNonNull(mixins.get("options")).userObject();
         StringWriter text = new StringWriter();
         PrintWriter err = new PrintWriter(text);
         ImportLog log =

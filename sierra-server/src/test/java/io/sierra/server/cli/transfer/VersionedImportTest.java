@@ -1,0 +1,300 @@
+package io.sierra.server.cli.transfer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.server.cli.CommandLineResult;
+import io.sierra.testing.IntegrationTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Tests repeated and corrected imports of files with versions. In a file such as {@code 1a 2b},
+ * each word is a line with a version and a payload, and the payload {@code !} makes a line invalid.
+ */
+@IntegrationTest
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class VersionedImportTest {
+    private enum Source {
+        PLAIN,
+        /** Each export has another value in an ignored column. */
+        CHANGING,
+        CHANGING_WITH_TIMES,
+        WITH_IDS
+    }
+
+    private Path directory;
+    private TransferServerFixture server;
+    private Source source = Source.CHANGING;
+    private int streams;
+    private int exports;
+
+    @BeforeAll
+    void start(@TempDir Path temporary) throws IOException {
+        directory = temporary;
+        server = new TransferServerFixture(directory.resolve("store"), /* compacts= */ true);
+    }
+
+    @AfterAll
+    void stop() throws IOException {
+        server.close();
+    }
+
+    @BeforeEach
+    void nextStream() {
+        source = Source.CHANGING;
+        streams++;
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0a 1b, 0a 1b 2c, abc",
+        "1a 2b, 1a 2b 3c, abc",
+        "1a, 1a 2b, ab",
+        "1a 2b 3c, 1a 2b, abc",
+        "1a 2b 3c, 2b 3c 4d, abcd",
+        "1a 2b 3c, 3c 4d, abcd",
+        "0a 1b 2c, 1b 2c 3d, abcd",
+        "1a 2b, 3c, abc",
+        "0a 1b, 2c, abc",
+        "1a 2b 3c, 1a 3c, abc",
+        "1a 2b, 1a 2b 1a 3c, abc",
+        "1a 5b, 1a 5b 9c, abc",
+        "1a 2! 3c, 1a 2! 3c 4d, acd",
+        "1a 2b 3!, 1a 2b 3c, abc"
+    })
+    void fileThatFits_addsOnlyItsNewLines(String first, String second, String stored)
+            throws IOException {
+        for (Source next : Source.values()) {
+            nextStream();
+            source = next;
+            load(first, "--skip-bad");
+            CommandLineResult run = load(second, "--skip-bad");
+
+            assertThat(run.exitCode()).as("%s: %s", source, run.err()).isZero();
+            assertThat(stored()).as(source.name()).isEqualTo(stored);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1a 2b 3c, 1a 2x 3c 4d, 3",
+        "1a 2b, 1a 2x 3c, 3",
+        "0a 1b, 0x 1b 2c, 2",
+        "1a 2b, 1x 2b 3c, 2",
+        "1a 2! 3c, 1a 2b 3c 4d, 3",
+        "1a 2! 3c, 1a 2b, 3",
+        "1! 2b, 1a 2b, ",
+        "1! 2b 3c, 1a 2b 3c, "
+    })
+    void fileThatDoesNotFit_storesNothing(String first, String second, Integer line)
+            throws IOException {
+        for (Source next : Source.values()) {
+            nextStream();
+            source = next;
+            load(first, "--skip-bad");
+            String before = stored();
+            CommandLineResult run = load(second);
+
+            assertThat(run.exitCode()).as(source.name()).isEqualTo(1);
+            assertThat(run.err())
+                    .contains(line == null ? "line" : "line " + line + ":", "nothing was imported");
+            assertThat(stored()).isEqualTo(before);
+        }
+    }
+
+    @Test
+    void fileThatBeginsWithTheSkippedLine_isAConflict() throws IOException {
+        for (Source next : List.of(Source.PLAIN, Source.CHANGING_WITH_TIMES, Source.WITH_IDS)) {
+            nextStream();
+            source = next;
+            load("1a 2! 3c", "--skip-bad");
+
+            assertThat(load("2b 3c").exitCode()).as(source.name()).isEqualTo(1);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1! 2b, b", "1! 2b 3c, bc", "5b 7c, bc"})
+    void streamWithoutItsFirstVersion_isNotStoredTwice(String lines, String stored)
+            throws IOException {
+        for (Source next : Source.values()) {
+            nextStream();
+            source = next;
+            load(lines, "--skip-bad");
+            load(lines, "--skip-bad");
+
+            assertThat(stored()).as(source.name()).isEqualTo(stored);
+        }
+    }
+
+    @Test
+    void ignoreVersions_appendsTheCorrectedLine() throws IOException {
+        source = Source.PLAIN;
+        load("1a 2! 3c", "--skip-bad");
+
+        assertThat(load("1a 2b 3c", "--skip-bad").err()).contains("--ignore-versions");
+        assertThat(load("1a 2b 3c", "--ignore-versions").exitCode()).isZero();
+        assertThat(stored()).isEqualTo("acb");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0a, 0x 1y", "1a, 1x 2y", "1a 2b, 1x 2y"})
+    void otherSource_isAppendedWithAWarning(String first, String second) throws IOException {
+        source = Source.PLAIN;
+        load(first);
+        String before = stored();
+
+        assertThat(load(second, "--source=other").err()).contains("other events");
+        assertThat(load(second + " 3z", "--source=other").exitCode()).isZero();
+        assertThat(stored()).isEqualTo(before + "xyz");
+    }
+
+    @Test
+    void editedOnlyLineOfAStream_isFoundThroughTheOtherStreams() throws IOException {
+        Path file = directory.resolve("single.csv");
+        String text = "stream,name,stream_version,payload\nkept,N,1,a\nedited,N,1,";
+        server.importFrom(Files.writeString(file, text + "b"));
+
+        assertThat(server.importFrom(Files.writeString(file, text + "x")).err())
+                .contains("line 3: version 1 of stream edited");
+    }
+
+    @Test
+    void identicalEvents_areNeverDroppedSilently() throws IOException {
+        load("0a 1a");
+
+        assertThat(load("2a").err()).contains("may be stored or new");
+        assertThat(load("0a 1a 2a").out()).contains("1 new, 2 already there");
+        assertThat(stored()).isEqualTo("aaa");
+
+        nextStream();
+        load("1a 2a");
+        assertThat(load("3a 4a").out()).contains("2 new");
+    }
+
+    @Test
+    void trimmedStream_getsOnlyNewLines() throws IOException {
+        for (Source next : Source.values()) {
+            nextStream();
+            source = next;
+            load("1a 2b 3c 4d");
+            server.call("ETRIM", stream(), "KEEP", 2);
+
+            assertThat(load("1a 2b 3x 4d 5e").exitCode()).as(source.name()).isEqualTo(1);
+            assertThat(load("1a 2b 3c 4d 5e").exitCode()).as(source.name()).isZero();
+            assertThat(stored()).isEqualTo("cde");
+
+            server.call("ETRIM", stream(), "KEEP", 0);
+            server.awaitCompaction();
+            load("1a 2b 3c 4d 5e 6f");
+            assertThat(stored()).as(source.name()).isIn("", "f");
+        }
+    }
+
+    @Test
+    void erasedEvent_isNotStoredAgain() throws IOException {
+        for (Source next : Source.values()) {
+            nextStream();
+            source = next;
+            load("1a 2b");
+            server.call("EERASE", stream(), 0, 0);
+
+            assertThat(load("1a 2b 3c").out()).as(source.name()).contains("1 new, 2 already there");
+            assertThat(stored()).isEqualTo("bc");
+        }
+    }
+
+    @Test
+    void verify_findsEventsWhoseIgnoredColumnHasChanged() throws IOException {
+        try (TransferServerFixture own =
+                new TransferServerFixture(directory.resolve("own"), false)) {
+            source = Source.CHANGING_WITH_TIMES;
+            own.importFrom(write("1a 2b"), "--map=payload=data");
+
+            assertThat(own.importFrom(write("1a 2b"), "--map=payload=data", "--verify").out())
+                    .contains(" 0 differences");
+            assertThat(own.importFrom(write("1a 2x"), "--map=payload=data", "--verify").exitCode())
+                    .isEqualTo(1);
+        }
+    }
+
+    @Test
+    @EnabledOnOs({OS.LINUX, OS.MAC})
+    void pipe_isCheckedLikeAFile() throws Exception {
+        load("1! 2b", "--skip-bad");
+
+        assertThat(pipe(Files.readString(write("1a 2b 3c"))).exitCode()).isEqualTo(1);
+        assertThat(stored()).isEqualTo("b");
+        assertThat(pipe("stream,name,data,timestamp\nd,N,1,01/02/2024\nd,N,2,13/02/2024").out())
+                .contains("2 new");
+        assertThat(pipe("Title\nstream,name,data\nt,N,1").out()).contains("1 new");
+        assertThat(pipe("{\"stream\":\"m\",\"name\":\"N\"}").err())
+                .contains("names the column data");
+        assertThat(server.payloads("m")).isEmpty();
+    }
+
+    private CommandLineResult pipe(String text) throws Exception {
+        Path pipe = directory.resolve("pipe-" + exports++);
+        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
+        FutureTask<Path> writer = new FutureTask<>(() -> Files.writeString(pipe, text));
+        Thread.ofPlatform().daemon().start(writer);
+        CommandLineResult run = server.importFrom(pipe, "--map=payload=data");
+        writer.get();
+        return run;
+    }
+
+    private String stream() {
+        return "order-" + streams;
+    }
+
+    private String stored() throws IOException {
+        return String.join("", server.payloads(stream()));
+    }
+
+    private CommandLineResult load(String lines, String... options) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of(options));
+        arguments.add("--map=payload=data");
+        return server.importFrom(write(lines), arguments.toArray(String[]::new));
+    }
+
+    private Path write(String lines) throws IOException {
+        exports++;
+        List<String> rows =
+                new ArrayList<>(List.of("stream,stream_version,name,data,timestamp,event_id,flag"));
+        for (String line : lines.split(" ", -1)) {
+            int version = line.charAt(0) - '0';
+            rows.add(
+                    "%s,%d,%s,%s,%s,%s,%s"
+                            .formatted(
+                                    stream(),
+                                    version,
+                                    line.endsWith("!") ? "" : "N",
+                                    line.substring(1),
+                                    source == Source.CHANGING_WITH_TIMES
+                                            ? TransferServerFixture.START_MILLIS + version
+                                            : "",
+                                    source == Source.WITH_IDS
+                                            ? UUID.nameUUIDFromBytes(
+                                                    (stream() + "/" + version).getBytes(UTF_8))
+                                            : "",
+                                    source == Source.PLAIN ? 0 : exports));
+        }
+        return Files.write(directory.resolve("events.csv"), rows);
+    }
+}

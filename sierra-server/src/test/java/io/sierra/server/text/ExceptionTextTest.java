@@ -1,0 +1,20 @@
+package io.sierra.server.text;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.server.text.internal.ExceptionText;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class ExceptionTextTest {
+    @ParameterizedTest
+    @CsvSource({
+        "failed: java.io.IOException: disk full, failed: disk full",
+        "java.nio.file.AccessDeniedException: /srv/data, access denied: /srv/data",
+        "java.nio.channels.ClosedChannelException, closed channel error",
+        "stream shop.PaymentException, stream shop.PaymentException"
+    })
+    void classNames_becomeWords(String text, String expected) {
+        assertThat(ExceptionText.withoutClassNames(text)).isEqualTo(expected);
+    }
+}
