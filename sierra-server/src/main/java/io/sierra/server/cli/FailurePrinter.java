@@ -3,6 +3,7 @@ package io.sierra.server.cli;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.config.SettingsException;
 import io.sierra.server.text.internal.ControlCharacters;
+import io.sierra.server.text.internal.ExceptionText;
 import io.sierra.storage.WrongSettingException;
 import io.sierra.storage.io.UnreachableException;
 import java.io.IOException;
@@ -38,6 +39,8 @@ final class FailurePrinter {
                                     + denied.getFile()
                                     + "; run the command as the user that runs the server";
                     case NoSuchFileException missing -> missing.getFile() + ": no such file";
+                    case FileAlreadyExistsException file when file.getReason() == null ->
+                            file.getFile() + ": file exists";
                     case FileSystemException system -> String.valueOf(system.getMessage());
                     case UnreachableException unreachable ->
                             String.valueOf(unreachable.getMessage());
@@ -52,7 +55,10 @@ final class FailurePrinter {
         if (text == null) {
             failure.printStackTrace(err);
         } else {
-            err.println("sierradb: " + ControlCharacters.escapeEachLine(text));
+            err.println(
+                    "sierradb: "
+                            + ControlCharacters.escapeEachLine(
+                                    ExceptionText.withoutClassNames(text)));
         }
         err.flush();
     }

@@ -42,7 +42,16 @@ public record Group(
         @Nullable Timeout lastTimeout,
         int maxDeliveries) {
     /** Selects a group's events by sorted names and by stream prefix. Empty selects all. */
-    public record Filter(List<String> names, String streamPrefix) {}
+    public record Filter(List<String> names, String streamPrefix) {
+        /** Describes the filter in an error message. */
+        @Override
+        public String toString() {
+            return (names.isEmpty() ? "all names" : "the names " + String.join(", ", names))
+                    + (streamPrefix.isEmpty()
+                            ? " in all streams"
+                            : " with the stream prefix " + streamPrefix);
+        }
+    }
 
     /**
      * A subscription that belongs to a group.

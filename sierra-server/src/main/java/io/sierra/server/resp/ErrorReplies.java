@@ -1,5 +1,7 @@
 package io.sierra.server.resp;
 
+import static io.sierra.server.text.internal.ExceptionText.withoutClassNames;
+
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.ErrorCode;
@@ -79,12 +81,18 @@ public final class ErrorReplies {
                                     + " disk space is available");
             case AllocationFailed(var bucket, var reason) ->
                     operationFailed(
-                            ("bucket " + bucket + " gets no room on the disk: " + reason)
+                            ("bucket "
+                                            + bucket
+                                            + " gets no room on the disk: "
+                                            + withoutClassNames(reason))
                                     + "; nothing was written, appends resume when the server can"
                                     + " allocate disk space");
             case IndexingFailed(var bucket, var reason) ->
                     operationFailed(
-                            ("bucket " + bucket + " cannot write its indexes: " + reason)
+                            ("bucket "
+                                            + bucket
+                                            + " cannot write its indexes: "
+                                            + withoutClassNames(reason))
                                     + "; nothing was written, appends resume when the indexes can"
                                     + " be written");
             case MemoryFull(var needed, var limit) ->
@@ -110,7 +118,7 @@ public final class ErrorReplies {
             case PartitionFailed(var partition, var reason) ->
                     text(
                             ErrorCode.CLUSTERDOWN,
-                            "partition " + partition + " is offline: " + reason);
+                            "partition " + partition + " is offline: " + withoutClassNames(reason));
             // Not Redis's LOADING, which would make clients assume that the whole server is loading
             // and retry a whole pipeline, including appends that succeeded.
             case PartitionLoading(var bucket, var percent) ->
@@ -128,7 +136,8 @@ public final class ErrorReplies {
                     text(
                             ErrorCode.WRITEERR,
                             ("outcome unknown, bucket " + bucket)
-                                    + (" rejects writes until the server restarts: " + reason)
+                                    + (" rejects writes until the server restarts: "
+                                            + withoutClassNames(reason))
                                     + "; after the restart, you can safely retry with the same"
                                     + " EVENT_ID");
             case WriteDelayed(var bucket) ->
@@ -154,7 +163,8 @@ public final class ErrorReplies {
                             ErrorCode.UNKNOWN,
                             ("outcome unknown, partition " + partition + " has lost its leader;")
                                     + " you can safely retry with the same EVENT_ID");
-            case ReadFailed(var reason) -> text(ErrorCode.READERR, "read error: " + reason);
+            case ReadFailed(var reason) ->
+                    text(ErrorCode.READERR, "read error: " + withoutClassNames(reason));
             case NoSuchSubscription() -> text(ErrorCode.NOTFOUND, "subscription not found");
             case TooManySubscriptions(var max) ->
                     text(

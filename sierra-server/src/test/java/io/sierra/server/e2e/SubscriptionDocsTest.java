@@ -10,8 +10,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -32,6 +34,26 @@ class SubscriptionDocsTest {
     private static final Pattern COMMAND = Pattern.compile("[A-Z]+( .*)?");
     private static final Pattern FIELD = Pattern.compile(".*\\d# (\\w+) => (.+)");
     private static final Pattern EXAMPLE_LINK = Pattern.compile("\\]\\(\\.\\./(examples/[^)]+)\\)");
+    private static final Pattern OTHER_PAGE =
+            Pattern.compile(".*/(start|concepts|develop|operate|java|reference)/[\\w-]+\\.md");
+    private static final String NAME =
+            "(?:E(?!VENTS )[A-Z]{3,}|X[A-Z]{3,}|ACL|CLIENT|CONFIG|INFO|P?SUBSCRIBE)";
+    private static final Pattern BLOCK_COMMAND =
+            Pattern.compile("(?m)^ *(?:> |.*redis-cli [-\\w ]*? )?(" + NAME + " .*)$");
+
+    /** A command with an example argument and no ellipsis, as opposed to a fragment. */
+    private static final Pattern INLINE_COMMAND =
+            Pattern.compile("`(" + NAME + " (?![^`]*\\.\\.\\.)[^`\n]*[a-z0-9][^`\n]*)`");
+
+    private static final Pattern SYNTAX_ERROR =
+            Pattern.compile(
+                    "INVALIDARG (?!the clock of)|ERR (unknown|wrong number|syntax|Error in ACL|.*"
+                            + " not an integer)");
+
+    /** A poll in Python, and the options that the line before it may define. */
+    private static final Pattern PYTHON_POLL =
+            Pattern.compile("(?:options = \\((.*)\\)\n.*)?execute_command\\((\"EFEED\"[^)]*)\\)");
+
     private static final String PROMPT = "> ";
     private static final String ERROR = "(error) ";
     private static final Set<String> VARYING_FIELDS = Set.of("event_id", "timestamp");
@@ -79,8 +101,58 @@ class SubscriptionDocsTest {
                         "EPSUB 1,2,3 FROM MAP 1=100 2=200 DEFAULT 0 WINDOW 500",
                         "EACK <id> 1000",
                         "EXEC")
+                .anyMatch(line -> line.startsWith("\"EFEED\" \"GROUP\""))
                 .anyMatch(line -> line.startsWith("EREAD"))
                 .anyMatch(line -> line.startsWith("EPREAD"));
+    }
+
+    /** Covers the operator's pages and the commands in prose, which assume an unknown state. */
+    @Test
+    void otherCommands_haveValidSyntax() throws IOException {
+        List<String> commands = new ArrayList<>();
+        try (Stream<Path> files = Files.walk(DOCS)) {
+            for (Path page :
+                    files.filter(file -> OTHER_PAGE.matcher(file.toString()).matches())
+                            .sorted()
+                            .toList()) {
+                String text = Files.readString(page);
+                INLINE_COMMAND
+                        .matcher(text)
+                        .results()
+                        .forEach(found -> commands.add(found.group(1)));
+                if (!pages().contains(page)) {
+                    BLOCK_COMMAND
+                            .matcher(text)
+                            .results()
+                            .forEach(found -> commands.add(found.group(1)));
+                }
+            }
+        }
+        // Disabling the default user would lock the later commands out.
+        commands.sort(Comparator.comparing("ACL SETUSER default off"::equals));
+        List<String> rejected = new ArrayList<>();
+        try (RealServer server = new RealServer()) {
+            for (String command : commands) {
+                try (RespClient client = server.connect()) {
+                    client.call("HELLO", "3");
+                    RespReply reply =
+                            run(
+                                    client,
+                                    command.replace("<id>", "0-0")
+                                            .replace("#HASH", "#" + "0".repeat(64)));
+                    if (reply.isError() && SYNTAX_ERROR.matcher(reply.text()).lookingAt()) {
+                        rejected.add(command + ": " + reply.text());
+                    }
+                }
+            }
+        }
+
+        assertThat(rejected).isEmpty();
+        assertThat(commands)
+                .contains(
+                        "EERASE order-7 12 12",
+                        "EGROUP billing FROM 0",
+                        "ERETAIN CLOCK 2026-12-27");
     }
 
     @Test
@@ -166,6 +238,15 @@ class SubscriptionDocsTest {
     private static List<Example> examples(Path page) throws IOException {
         List<Example> examples = new ArrayList<>();
         for (Block block : blocks(page)) {
+            for (MatchResult poll : PYTHON_POLL.matcher(block.text).results().toList()) {
+                String command =
+                        poll.group(2)
+                                .replace("*options", String.valueOf(poll.group(1)))
+                                .replace(", ", " ")
+                                .replace(" token", " \"\"")
+                                .replace(" name ", " worker-1 ");
+                examples.add(new Example(command, List.of()));
+            }
             if (!block.language.equals("text")) {
                 continue;
             }
