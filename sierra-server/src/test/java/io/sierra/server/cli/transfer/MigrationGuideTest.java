@@ -27,6 +27,9 @@ final class MigrationGuideTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final String POSTGRES = ROOT.resolve("bin/test-postgres").toString();
     private static final int EVENTS = 60;
+    private static final int OLD_EVENTS = 50;
+    private static final String SETTLED = "WHERE latest < now() - interval '1 hour'";
+    private static final String WINDOW = "latest >= '2025-06-01'";
 
     @TempDir private Path directory;
 
@@ -58,15 +61,12 @@ final class MigrationGuideTest {
                 try (TransferServerFixture server =
                         new TransferServerFixture(
                                 Files.createTempDirectory(directory, "store"), false, 5)) {
-                    migrate(
-                            url,
-                            filtered(queries.getFirst(), "WHERE latest < '2015-01-06'"),
-                            server);
-                    migrate(url, queries.getFirst(), server);
+                    cutOver(url, queries.getFirst(), server);
                     assertHistory(server);
                 }
             }
             assertCutoffKeepsStreamOrder(url, queries.getFirst());
+            assertMartenSpecialCases(url, queries.get(1), queries.getFirst());
         } finally {
             run(POSTGRES, "stop", folder);
         }
@@ -83,10 +83,11 @@ final class MigrationGuideTest {
                   now() - age * interval '1 minute' AS timestamp, stream_version AS position
                 FROM (VALUES ('steady', 0, 90), ('skewed', 0, 55), ('skewed', 1, 65)) v(stream, stream_version, age)
                 """;
-        String condition = "WHERE latest < now() - interval '1 hour'";
-        assertThat(ROOT.resolve("docs/operate/migrate.md")).content(UTF_8).contains(condition);
+        assertThat(ROOT.resolve("docs/operate/migrate.md"))
+                .content(UTF_8)
+                .contains(SETTLED, WINDOW);
 
-        assertThat(run("psql", url, "-qX", "-c", view, "-c", filtered(query, condition)))
+        assertThat(run("psql", url, "-qX", "-c", view, "-c", filtered(query, SETTLED)))
                 .contains("steady")
                 .doesNotContain("skewed");
     }
@@ -96,19 +97,72 @@ final class MigrationGuideTest {
         return query.replace("WINDOW", condition + " WINDOW");
     }
 
-    private void migrate(String url, String query, TransferServerFixture server) throws Exception {
-        Files.writeString(directory.resolve("export.sql"), query);
-        List<String> steps = blocks("migrate.md", "sh").getFirst().lines().toList();
-        run("env", "DATABASE_URL=" + url, "PGTZ=Asia/Kolkata", "sh", "-c", steps.getFirst());
-        for (String step : steps.subList(1, steps.size())) {
+    /** Follows the guide while the application writes. */
+    private void cutOver(String url, String query, TransferServerFixture server) throws Exception {
+        sql(url, "TRUNCATE sample");
+        writeUpTo(url, 33);
+        export(url, filtered(query, SETTLED));
+        for (String step : blocks("migrate.md", "sh").getFirst().lines().skip(1).toList()) {
             String[] words = step.split(" ", -1);
-            CommandLineResult result =
-                    server.importFrom(
-                            directory.resolve(words[2]),
-                            Arrays.copyOfRange(words, 3, words.length));
-            assertThat(result.err()).as(step).isEmpty();
-            assertThat(result.exitCode()).as(step).isZero();
+            assertThat(words[2]).isEqualTo("events.csv");
+            load(server, Arrays.copyOfRange(words, 3, words.length));
         }
+        writeUpTo(url, 55);
+        export(url, filtered(query, SETTLED + " AND " + WINDOW));
+        assertThat(load(server)).contains("17 new, 8 already there");
+        writeUpTo(url, EVENTS);
+        export(url, filtered(query, "WHERE " + WINDOW));
+        assertThat(load(server)).contains("10 new, 25 already there");
+        export(url, query);
+        assertThat(load(server)).contains("0 new, 60 already there");
+        assertThat(load(server, "--verify")).contains("0 differences");
+    }
+
+    private void assertMartenSpecialCases(String url, String view, String query) throws Exception {
+        sql(
+                url,
+                """
+                DROP VIEW mt_events;
+                CREATE TABLE mt_events AS
+                SELECT *, gen_random_uuid() AS id, 'tab' AS stream_id, '*DEFAULT*' AS tenant_id, 'N' AS type,
+                  timestamptz '2024-01-01Z' AS timestamp, to_jsonb(seq_id) AS data
+                FROM (VALUES (1, 1, true, false, NULL), (2, 2, true, false, NULL), (3, 1, false, false, bytea 'a\\000'),
+                  (4, 2, false, true, NULL), (5, 3, false, false, NULL)) v(seq_id, version, is_archived, is_skipped, bdata)
+                """);
+        Files.writeString(directory.resolve("history.sql"), view);
+        export(url, query);
+        try (TransferServerFixture server =
+                new TransferServerFixture(directory.resolve("marten"), false)) {
+            assertThat(server.importFrom(directory.resolve("events.csv")).exitCode()).isZero();
+            assertThat(server.payloads("tab:archived")).containsExactly("1", "2");
+            assertThat(server.payloads("tab")).containsExactly("a\0", "5");
+            assertThat(server.feed("metadata")).noneMatch(text -> text.contains("bdata"));
+        }
+    }
+
+    private void writeUpTo(String url, int end) throws Exception {
+        sql(
+                url,
+                "INSERT INTO sample SELECT * FROM script WHERE n >= (SELECT count(*) FROM sample)"
+                        + " AND n < "
+                        + end);
+    }
+
+    private void sql(String url, String statements) throws Exception {
+        run("psql", url, "-qX", "-c", statements);
+    }
+
+    private void export(String url, String query) throws Exception {
+        Files.writeString(directory.resolve("export.sql"), query);
+        String step = blocks("migrate.md", "sh").getFirst().lines().findFirst().orElseThrow();
+        run("env", "DATABASE_URL=" + url, "sh", "-c", step);
+    }
+
+    private String load(TransferServerFixture server, String... options) {
+        CommandLineResult result = server.importFrom(directory.resolve("events.csv"), options);
+        assertThat(result.err()).isEmpty();
+        assertThat(result.exitCode()).isZero();
+        return result.out();
     }
 
     private static void assertHistory(TransferServerFixture server) throws IOException {
@@ -120,11 +174,14 @@ final class MigrationGuideTest {
             assertThat(event.get("stream_id").text()).isEqualTo("order-" + n % 7);
             assertThat(event.get("stream_version").number()).isEqualTo(n / 7);
             assertThat(event.get("event_name").text()).isEqualTo("Changed");
-            assertThat(Instant.ofEpochMilli(event.get("timestamp").number()))
-                    .isEqualTo(
-                            Instant.parse("2015-01-01T00:00:00.123Z").plus(Duration.ofDays(n / 5)));
-            assertThat(event.get("payload").text())
-                    .isEqualTo("{\"note\": \"27\\\" screen,\\n%d\"}", n);
+            if (n < OLD_EVENTS) {
+                assertThat(Instant.ofEpochMilli(event.get("timestamp").number()))
+                        .isEqualTo(
+                                Instant.parse("2025-05-27T00:00:00.123Z")
+                                        .plus(Duration.ofDays(n / 5)));
+            }
+            assertThat(io.sierra.server.testing.RespClient.textOf(event.get("payload").text()))
+                    .isEqualTo("{\"note\": \"27\\\" größe 客户,\\n%d\"}", n);
             assertThat(event.get("metadata").text()).contains("\"user\": " + n);
         }
     }
