@@ -150,10 +150,8 @@ final class MemoryFeedCommand {
         String stream = event.stream();
         return stream.startsWith(prefix)
                 && (names.isEmpty() || names.contains(event.name()))
-                && (!Reader.FEED.omits(stream)
-                        || Reader.FEED.omits(prefix)
-                        // This store has no deadline records.
-                        || SystemStreamKind.of(stream) == SystemStreamKind.DEADLINE);
+                && (!Reader.FEED.omits(SystemStreamKind.ofReserved(stream))
+                        || Reader.FEED.omits(prefix));
     }
 
     private static int hashOf(MemoryEvent event) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,17 +15,26 @@ import org.jspecify.annotations.Nullable;
 public enum SystemStreamKind {
     /** Read models need tombstones, so no reader omits them. */
     ERASED("$erased", List.of("StreamErased", "StreamTrimmed", "PrefixExpired")),
-    USERS("$users", List.of("UserSet", "UserDeleted"), Reader.FEED, Reader.GROUP, Reader.EXPORT),
+    USERS(
+            "$users",
+            List.of(Names.USER_SET, Names.USER_DELETED),
+            Reader.FEED,
+            Reader.GROUP,
+            Reader.EXPORT),
     RETENTION(
             "$retention",
-            List.of("RuleSet", "RuleRemoved", "RetentionEnabled", "GoneCounted"),
+            List.of(
+                    Names.RULE_SET,
+                    Names.RULE_REMOVED,
+                    Names.RETENTION_ENABLED,
+                    Names.GONE_COUNTED),
             Reader.FEED),
     GROUP(
             SystemStreamKind.GROUP_PREFIX,
             List.of("GroupChanged", "GroupDeleted"),
             Reader.FEED,
             Reader.GROUP),
-    PROCESSOR("$processor-", List.of("ProcessorChanged"), Reader.FEED),
+    PROCESSOR("$processor-", List.of(Names.PROCESSOR_CHANGED), Reader.FEED),
     PENDING(SystemStreamKind.PENDING_PREFIX, List.of("Requests", "Snapshot"), Reader.values()),
     DEADLINE(
             SystemStreamKind.DEADLINE_PREFIX,
@@ -36,6 +46,20 @@ public enum SystemStreamKind {
     public static final String DEADLINE_PREFIX = "$deadline-";
 
     private static final SystemStreamKind[] KINDS = values();
+    private static final Pattern DEADLINE_METADATA = Pattern.compile("\\{\"stream_version\":\\d+}");
+
+    /** The event names of the records that have no public constant. */
+    public static final class Names {
+        public static final String USER_SET = "UserSet";
+        public static final String USER_DELETED = "UserDeleted";
+        public static final String RULE_SET = "RuleSet";
+        public static final String RULE_REMOVED = "RuleRemoved";
+        public static final String RETENTION_ENABLED = "RetentionEnabled";
+        public static final String GONE_COUNTED = "GoneCounted";
+        public static final String PROCESSOR_CHANGED = "ProcessorChanged";
+
+        private Names() {}
+    }
 
     /** The readers that omit some kinds by default. {@code EPSCAN} omits none. */
     public enum Reader {
@@ -105,6 +129,30 @@ public enum SystemStreamKind {
     public static @Nullable SystemStreamKind ofRecord(String stream, String eventName) {
         SystemStreamKind kind = of(stream);
         return kind != null && kind.eventNames.contains(eventName) ? kind : null;
+    }
+
+    /**
+     * Returns the kind that an id alone proves. That excludes {@link #DEADLINE}, because
+     * applications may have streams with its prefix.
+     */
+    public static @Nullable SystemStreamKind ofReserved(String stream) {
+        SystemStreamKind kind = of(stream);
+        return kind == DEADLINE ? null : kind;
+    }
+
+    /**
+     * Classifies a whole event: returns the kind of a record, or null for an application's event.
+     */
+    public static @Nullable SystemStreamKind ofEvent(
+            String stream, String eventName, byte[] metadata, boolean isErased) {
+        if (of(stream) != DEADLINE) {
+            return ofRecord(stream, eventName);
+        }
+        return isErased
+                        || (DEADLINE.eventNames.contains(eventName)
+                                && DEADLINE_METADATA.matcher(new String(metadata, UTF_8)).matches())
+                ? DEADLINE
+                : null;
     }
 
     /** Returns the stream id, or the prefix of the ids, which ends with a hyphen. */

@@ -6,6 +6,7 @@ import static io.sierra.storage.read.internal.EventViews.payloadOf;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.internal.SystemStream;
 import io.sierra.server.resp.ErrorReplies;
@@ -44,8 +45,8 @@ final class StreamUserStore implements UserStore {
 
     static final StreamId STREAM = OwnStreams.USERS;
 
-    private static final String SET = "UserSet";
-    private static final String DELETED = "UserDeleted";
+    private static final String SET = SystemStreamKind.Names.USER_SET;
+    private static final String DELETED = SystemStreamKind.Names.USER_DELETED;
 
     /** How often to poll for changes that no other node has announced. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);

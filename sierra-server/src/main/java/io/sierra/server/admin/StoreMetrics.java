@@ -32,7 +32,10 @@ final class StoreMetrics {
         events.count()
                 .ifPresent(count ->
                         out.counter(
-                                "events", "Number of committed events in all partitions.", count));
+                                "events",
+                                "Number of records committed to all partitions, for rates. Unlike"
+                                        + " ECOUNT, includes deadline records and expired events.",
+                                count));
         out.gauges(
                 "partitions",
                 "Number of partitions in each state on this node: ok, loading, failed (offline) or"

@@ -82,9 +82,7 @@ public final class InfoReport {
         boolean isNeeded =
                 sections.stream()
                         .filter(s -> s.isAmong(wanted(names)))
-                        .anyMatch(s ->
-                                s.title.equals(KEYSPACE)
-                                        || (s.title.equals(PERSISTENCE) && store.mayHaveExpired()));
+                        .anyMatch(s -> s.title.equals(KEYSPACE) || s.title.equals(PERSISTENCE));
         if (isNeeded) {
             streams.refresh(onReady);
         } else {

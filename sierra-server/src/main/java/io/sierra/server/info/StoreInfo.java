@@ -9,10 +9,14 @@ import io.sierra.cluster.ScrubStatus;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.internal.PartitionEnds;
 import io.sierra.storage.Features;
+import io.sierra.storage.MetaFile;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.backup.LastBackup;
+import io.sierra.storage.deadline.internal.DeadlineService;
+import io.sierra.storage.deadline.internal.DeadlineStatus;
 import io.sierra.storage.internal.CompressionStatus;
+import java.io.File;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -50,11 +54,11 @@ final class StoreInfo {
         out.field("recovery", recovery(status));
         out.field("data_directory", status.directory());
         out.field("partition_key_rule", node.keyRule().name().toLowerCase(Locale.ROOT));
-        out.field(
-                "events",
-                Math.max(0, status.events() - (mayHaveExpired() ? streams.lastAbsent() : 0)));
+        out.field("events", Math.max(0, status.events() - streams.lastAbsent()));
         out.field("partitions_failed", failedPartitions());
         out.field("partitions_unreachable", PartitionEnds.unknown(node).count());
+        disk(out, status);
+        deadlines(out);
         scrub(out);
         out.field("last_backup_time", lastBackup(status));
         out.field("erase_delay_ms", node.eraseDelayMillis());
@@ -74,9 +78,20 @@ final class StoreInfo {
         }
     }
 
-    /** Returns true if events may have expired, so that the watermarks overstate their number. */
-    boolean mayHaveExpired() {
-        return node.features().contains(Features.EXPIRED);
+    /** Omits the fields if the data directory is missing. */
+    private static void disk(InfoWriter out, NodeStatus status) {
+        File disk = new File(status.directory(), MetaFile.PATH);
+        if (disk.getTotalSpace() > 0) {
+            out.field("disk_free_bytes", disk.getUsableSpace());
+            out.field("disk_size_bytes", disk.getTotalSpace());
+        }
+    }
+
+    private void deadlines(InfoWriter out) {
+        DeadlineService deadlines = node.deadlines();
+        DeadlineStatus status = deadlines == null ? DeadlineStatus.NONE : deadlines.status();
+        out.field("deadlines_pending", status.pending());
+        out.field("deadlines_overdue_ms", status.overdueMillis());
     }
 
     private long failedPartitions() {

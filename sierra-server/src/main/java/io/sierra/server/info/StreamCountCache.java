@@ -2,6 +2,7 @@ package io.sierra.server.info;
 
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.server.internal.VisibleCounts;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
@@ -20,11 +21,17 @@ final class StreamCountCache {
     /** How long to wait for a new count before using the cached count. Tests raise this. */
     private static final long MAX_WAIT_MILLIS = Long.getLong("sierra.countWaitMillis", 100);
 
+    /** Keeps frequent requests from occupying a core if there are millions of deadlines. */
+    private static final int REST_FACTOR = 5;
+
+    private static final long MAX_REST_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private record Count(long streams, long absentEvents) {}
 
     private final Partitioning partitioning;
     private final EventReader reader;
     @Published private volatile Count last = new Count(0, 0);
+    @Published private volatile long restUntilNanos = System.nanoTime();
     private CompletableFuture<Void> counting = CompletableFuture.completedFuture(null);
 
     StreamCountCache(Partitioning partitioning, EventReader reader) {
@@ -37,7 +44,7 @@ final class StreamCountCache {
         return last.streams();
     }
 
-    /** Returns the number of expired or lost events at the time of the last count. */
+    /** Returns the number of expired, lost or hidden events at the time of the last count. */
     long lastAbsent() {
         return last.absentEvents();
     }
@@ -52,20 +59,26 @@ final class StreamCountCache {
 
     /** Returns the count that is in progress, or starts a new count. */
     private synchronized CompletableFuture<Void> count() {
-        if (counting.isDone()) {
+        if (counting.isDone() && System.nanoTime() - restUntilNanos >= 0) {
             counting = CompletableFuture.runAsync(this::countNow, Thread::startVirtualThread);
         }
         return counting;
     }
 
     private void countNow() {
+        long startNanos = System.nanoTime();
         long[] ends = reader.watermarks(partitioning);
         try {
-            EventCounts counts = reader.countEvents(NO_PREFIX, EventGrouping.NONE, ends);
+            EventCounts counts =
+                    new VisibleCounts(NO_PREFIX, reader, ends).count(EventGrouping.NONE);
             long absentEvents = Math.max(0, Arrays.stream(ends).sum() - counts.events());
             last = new Count(counts.streams(), absentEvents);
         } catch (IOException | RuntimeException e) {
             LOG.debug("failed to count the streams; keeping the previous count", e);
         }
+        long nanos = System.nanoTime() - startNanos;
+        boolean isSlow = nanos > TimeUnit.MILLISECONDS.toNanos(MAX_WAIT_MILLIS);
+        restUntilNanos =
+                System.nanoTime() + (isSlow ? Math.min(REST_FACTOR * nanos, MAX_REST_NANOS) : 0);
     }
 }

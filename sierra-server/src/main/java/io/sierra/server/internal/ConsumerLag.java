@@ -1,8 +1,7 @@
 package io.sierra.server.internal;
 
-import static io.sierra.storage.read.internal.EventViews.streamIdBytesOf;
-
 import io.sierra.cluster.subscription.Progress;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
@@ -31,6 +30,7 @@ public final class ConsumerLag {
     private final EventReader reader;
     private final long[] ends;
     private final int window;
+    private final byte[] streamId = new byte[StreamId.MAX_LENGTH_BYTES];
 
     /** By partition, the number of examined events. */
     private final int[] examined;
@@ -104,13 +104,8 @@ public final class ConsumerLag {
     }
 
     private boolean mark(EventView event) {
-        byte[] stream = streamIdBytesOf(event);
-        SystemStreamKind kind = SystemStreamKind.of(stream, stream.length);
         boolean isRecord =
-                SystemStreamKind.Reader.FEED.omits(kind)
-                        && (kind != SystemStreamKind.DEADLINE
-                                || DeadlineStreamContents.of(event)
-                                        != DeadlineStreamContents.ORDINARY_EVENTS);
+                SystemStreamKind.Reader.FEED.omits(DeadlineStreamContents.kindOf(event, streamId));
         int id = event.partitionId();
         int depth = (int) (ends[id] - event.partitionSequence());
         records.set(id * window + examined[id], id * window + depth - (isRecord ? 0 : 1));

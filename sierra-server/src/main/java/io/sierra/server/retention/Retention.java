@@ -3,6 +3,7 @@ package io.sierra.server.retention;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.retention.internal.PolicyPreview;
 import io.sierra.server.retention.internal.PolicyVisibility;
@@ -143,7 +144,7 @@ public final class Retention implements AutoCloseable {
 
     /** Sets a retention policy, replacing any policy with the same pattern. */
     public void set(Rule rule, @Nullable String user) throws IOException, RetentionException {
-        change("RuleSet", rules -> rules.with(rule), user);
+        change(SystemStreamKind.Names.RULE_SET, rules -> rules.with(rule), user);
         LOG.info(
                 "retention policy for {} set to {}{}",
                 rule.pattern(),
@@ -162,7 +163,7 @@ public final class Retention implements AutoCloseable {
         if (policyStore.latest().rules().find(pattern) == null) {
             throw notFound(pattern);
         }
-        change("RuleRemoved", rules -> rules.without(pattern), user);
+        change(SystemStreamKind.Names.RULE_REMOVED, rules -> rules.without(pattern), user);
         LOG.info("retention policy for {} removed", pattern);
     }
 
@@ -314,7 +315,8 @@ public final class Retention implements AutoCloseable {
     private boolean step() throws IOException, RetentionException {
         if (!hasFeature()) {
             if (options.isEnabled()) {
-                policyStore.change("RetentionEnabled", state -> state, /* user= */ null);
+                policyStore.change(
+                        SystemStreamKind.Names.RETENTION_ENABLED, state -> state, /* user= */ null);
             }
             return false;
         }

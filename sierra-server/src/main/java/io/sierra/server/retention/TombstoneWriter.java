@@ -3,6 +3,7 @@ package io.sierra.server.retention;
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.read.EraseOrder;
@@ -117,7 +118,10 @@ final class TombstoneWriter {
     void storeCounts() throws IOException, RetentionException {
         Map<String, Long> counts = unsavedCounts();
         if (!counts.isEmpty()) {
-            policyStore.change("GoneCounted", state -> state.plus(counts), /* user= */ null);
+            policyStore.change(
+                    SystemStreamKind.Names.GONE_COUNTED,
+                    state -> state.plus(counts),
+                    /* user= */ null);
             counts.forEach((pattern, events) ->
                     unsavedCounts.computeIfPresent(
                             pattern, (_, all) -> all.equals(events) ? null : all - events));

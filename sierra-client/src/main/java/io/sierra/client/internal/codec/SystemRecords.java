@@ -1,9 +1,8 @@
 package io.sierra.client.internal.codec;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.internal.SystemStreamKind;
+import org.jspecify.annotations.Nullable;
 
 /** Recognizes the records of system streams, whose event names an application may also use. */
 public final class SystemRecords {
@@ -11,17 +10,17 @@ public final class SystemRecords {
 
     /** Returns true if a typed consumer of the streams with this prefix skips the event. */
     public static boolean isSkipped(StoredEvent event, String prefix) {
-        SystemStreamKind kind = SystemStreamKind.ofRecord(event.stream(), event.name());
-        return SystemStreamKind.Reader.FEED.omits(kind)
-                && !prefix.startsWith("$")
-                && (kind != SystemStreamKind.DEADLINE || isDeadline(event));
+        return SystemStreamKind.Reader.FEED.omits(kindOf(event)) && !prefix.startsWith("$");
     }
 
     public static boolean isDeadline(StoredEvent event) {
-        return SystemStreamKind.of(event.stream()) == SystemStreamKind.DEADLINE
-                && (event.isErased()
-                        || (SystemStreamKind.DEADLINE.eventNames().contains(event.name())
-                                && new String(event.metadata(), UTF_8)
-                                        .matches("\\{\"stream_version\":\\d+}")));
+        return kindOf(event) == SystemStreamKind.DEADLINE;
+    }
+
+    private static @Nullable SystemStreamKind kindOf(StoredEvent event) {
+        return SystemStreamKind.of(event.stream()) == null
+                ? null // avoids copying the metadata
+                : SystemStreamKind.ofEvent(
+                        event.stream(), event.name(), event.metadata(), event.isErased());
     }
 }

@@ -117,9 +117,8 @@ final class ExpiryDetector {
      * prefix is an application's.
      */
     private boolean isSelected(String stream) {
-        SystemStreamKind kind = SystemStreamKind.of(stream);
         return stream.startsWith(prefix)
-                && (kind == null || kind == SystemStreamKind.DEADLINE)
+                && SystemStreamKind.ofReserved(stream) == null
                 && !stream.endsWith("~");
     }
 

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class StreamCheckpointStore implements CheckpointStore {
     static final String PREFIX = SystemStreamKind.PROCESSOR.id();
     private static final String GROUP_PREFIX = SystemStreamKind.GROUP_PREFIX;
-    private static final String NAME = "ProcessorChanged";
+    private static final String NAME = SystemStreamKind.Names.PROCESSOR_CHANGED;
     public static final long SAVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** The number of skipped events that justifies storing a checkpoint. */

@@ -85,6 +85,9 @@ final class StatsCommand extends StoreCommand {
                 sum(stats, BucketStats::streams),
                 sum(stats, BucketStats::segments),
                 stats.store().segmentSizeBytes());
+        out.println(
+                "events and streams include the records of deadlines and XREADGROUP groups; ECOUNT"
+                        + " excludes them");
         if (stats.store().features().contains(Features.EXPIRED)) {
             out.println(
                     "events, streams and data bytes include expired events; ECOUNT and verify"

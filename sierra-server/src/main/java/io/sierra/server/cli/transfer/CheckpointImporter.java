@@ -84,10 +84,10 @@ final class CheckpointImporter {
         return false;
     }
 
-    /** Exports contain no deadline records, so events with that prefix are an application's. */
     private static boolean isSystemRecord(EventLine event) {
-        SystemStreamKind kind = SystemStreamKind.ofRecord(event.stream(), event.name());
-        return kind != null && kind != SystemStreamKind.DEADLINE;
+        return SystemStreamKind.ofEvent(
+                        event.stream(), event.name(), event.metadata(), event.isErased())
+                != null;
     }
 
     private static String leadingLetters(String stream) {

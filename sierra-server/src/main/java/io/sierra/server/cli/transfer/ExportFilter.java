@@ -83,9 +83,9 @@ final class ExportFilter {
                         && timestampMillis < endMillis
                         && (name == null || name.equals(event.text("event_name")))
                         && event.text("stream_id").startsWith(prefix);
-        SystemStreamKind kind = SystemStreamKind.of(event.text("stream_id"));
+        SystemStreamKind kind = SystemStreamKind.ofReserved(event.text("stream_id"));
         // DeadlineExporter has already separated the records from an application's events.
-        if (!isMatch || !Reader.EXPORT.omits(kind) || kind == SystemStreamKind.DEADLINE) {
+        if (!isMatch || !Reader.EXPORT.omits(kind)) {
             return isMatch;
         }
         if (kind == SystemStreamKind.USERS) {

@@ -5,20 +5,16 @@ import io.sierra.server.commands.internal.RecordStreams;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.internal.PartitionEnds;
+import io.sierra.server.internal.VisibleCounts;
 import io.sierra.storage.read.CountRefusedException;
 import io.sierra.storage.read.ElsewhereException;
 import io.sierra.storage.read.EventCounts;
-import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.EventTally;
-import io.sierra.storage.read.ListIncompleteException;
 import io.sierra.storage.read.LongRead;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 
 /**
  * Lists and counts the streams of all partitions. The {@code $pending-} and {@code $deadline-}
@@ -39,7 +35,7 @@ public final class StreamLists {
         StreamPage page = list(range, limit, ends, context);
         while (page.streams().isEmpty() && page.hasMore()) {
             byte[] last = page.goesOnAfter().orElseThrow().utf8();
-            for (byte[] hidden : hiddenWithin(range.prefix())) {
+            for (byte[] hidden : VisibleCounts.hiddenWithin(range.prefix())) {
                 if (new StreamRange(hidden, last).hasPrefix(last)
                         && Arrays.compareUnsigned(last, afterAll(hidden)) < 0) {
                     last = afterAll(hidden);
@@ -53,7 +49,7 @@ public final class StreamLists {
     private static StreamPage list(StreamRange range, int count, long[] ends, ReadContext context)
             throws IOException {
         StreamPage page = context.reader().listStreams(range, count, ends);
-        return !hiddenWithin(range.prefix()).isEmpty()
+        return !VisibleCounts.hiddenWithin(range.prefix()).isEmpty()
                 ? new StreamPage(
                         page.streams().stream()
                                 .filter(listed ->
@@ -63,15 +59,6 @@ public final class StreamLists {
                                 .toList(),
                         page.goesOnAfter())
                 : page;
-    }
-
-    /** Returns the hidden prefixes that extend the given one; all of them for "" and "$". */
-    private static List<byte[]> hiddenWithin(byte[] prefix) {
-        return RecordStreams.PREFIXES.stream()
-                .filter(hidden ->
-                        Arrays.mismatch(prefix, hidden) == prefix.length
-                                && prefix.length < hidden.length)
-                .toList();
     }
 
     /** Returns a name that sorts after all names with a prefix. */
@@ -87,50 +74,14 @@ public final class StreamLists {
         byte[] utf8 = prefix.getBytes(StandardCharsets.UTF_8);
         PartitionEnds.requireKnown(context.node());
         long[] ends = context.reader().watermarks(context.node().partitioning());
-        List<byte[]> hidden = new ArrayList<>();
-        for (byte[] candidate : hiddenWithin(utf8)) {
-            if (hasStreams(candidate, context.reader(), ends)) {
-                hidden.add(candidate);
-            }
-        }
-        boolean subtracts = !hidden.isEmpty();
-        if ((utf8.length > 0 || subtracts) && !LongRead.hasOwnThread()) {
+        VisibleCounts counts = new VisibleCounts(utf8, context.reader(), ends);
+        if ((utf8.length > 0 || counts.subtracts()) && !LongRead.hasOwnThread()) {
             throw new ElsewhereException(); // may scan many streams, so use the slow read executor
         }
         try {
-            return subtracts
-                    ? countWithout(hidden, utf8, by, context.reader(), ends)
-                    : context.reader().countEvents(utf8, by, ends);
+            return counts.count(by);
         } catch (CountRefusedException e) {
             throw new RefusedException("ERR " + e.getMessage() + "; narrow the search with PREFIX");
         }
-    }
-
-    private static boolean hasStreams(byte[] prefix, EventReader reader, long[] ends)
-            throws IOException {
-        try {
-            return !reader.listStreams(new StreamRange(prefix, new byte[0]), /* count= */ 1, ends)
-                    .streams()
-                    .isEmpty();
-        } catch (ListIncompleteException _) {
-            return false; // the total count can be available before the stream catalogue
-        }
-    }
-
-    private static EventCounts countWithout(
-            List<byte[]> hidden, byte[] prefix, EventGrouping by, EventReader reader, long[] ends)
-            throws IOException {
-        EventTally tally = new EventTally();
-        // Count the hidden streams first, so that concurrent appends to them cannot make the
-        // difference negative.
-        for (byte[] subtracted : hidden) {
-            try {
-                tally.subtract(reader.countEvents(subtracted, by, ends));
-            } catch (CountRefusedException _) {
-                // Too many hidden events to group by name or day, so they remain in the count.
-            }
-        }
-        tally.add(reader.countEvents(prefix, by, ends));
-        return tally.counts();
     }
 }

@@ -128,8 +128,8 @@ final class ExpiredEventDetector {
         if (tombstone.expiry() instanceof Expiry.Prefix expiry) {
             return SystemStreamKind.of(expiry.prefix()) == SystemStreamKind.DEADLINE;
         }
-        SystemStreamKind kind = SystemStreamKind.of(tombstone.streamId().toString());
-        return kind != SystemStreamKind.DEADLINE && SystemStreamKind.Reader.FEED.omits(kind);
+        return SystemStreamKind.Reader.FEED.omits(
+                SystemStreamKind.ofReserved(tombstone.streamId().toString()));
     }
 
     /**

@@ -4,8 +4,8 @@ import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.internal.SystemStreamKind.Reader;
-import io.sierra.server.commands.internal.RecordStreams;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.internal.DeadlineStreamContents;
 
 /**
  * Excludes the streams that hold users, policies, deadlines and consumer state. Not thread-safe.
@@ -21,9 +21,6 @@ final class SystemStreamFilter implements EventFilter {
 
     @Override
     public boolean matches(EventView event) {
-        event.copyStreamId(streamId, 0);
-        return isRequested
-                || !Reader.FEED.omits(SystemStreamKind.of(streamId, event.streamIdLengthBytes()))
-                || RecordStreams.isOrdinary(event, streamId);
+        return isRequested || !Reader.FEED.omits(DeadlineStreamContents.kindOf(event, streamId));
     }
 }

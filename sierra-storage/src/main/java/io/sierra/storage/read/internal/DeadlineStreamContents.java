@@ -7,10 +7,12 @@ import static io.sierra.storage.read.internal.EventViews.streamIdOf;
 import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /** What a stream with the prefix {@code $deadline-} holds. */
 public enum DeadlineStreamContents {
@@ -19,6 +21,16 @@ public enum DeadlineStreamContents {
     RECORDS,
     /** The events of an application, which must never be hidden or removed as records. */
     ORDINARY_EVENTS;
+
+    /**
+     * Returns the kind of system stream that a stored event belongs to, or null for an
+     * application's event. Copies the stream id into {@code streamId}.
+     */
+    public static @Nullable SystemStreamKind kindOf(EventView event, byte[] streamId) {
+        event.copyStreamId(streamId, 0);
+        SystemStreamKind kind = SystemStreamKind.of(streamId, event.streamIdLengthBytes());
+        return kind == SystemStreamKind.DEADLINE && of(event) == ORDINARY_EVENTS ? null : kind;
+    }
 
     /** Classifies one event of such a stream. */
     public static DeadlineStreamContents of(EventView event) {
