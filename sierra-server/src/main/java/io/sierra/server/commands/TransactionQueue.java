@@ -180,10 +180,11 @@ final class TransactionQueue {
                             "all events of a transaction need the same partition key, but stream "
                                     + (firstStream + " has " + first + " and stream ")
                                     + (stream + " has " + key)
-                                    + "; nothing was written. Use the same PARTITION_KEY in every"
-                                    + " append or the same {tag} in every stream id, or send the"
-                                    + " appends without a transaction (in redis-py:"
-                                    + " pipeline(transaction=False))");
+                                    + "; nothing was written. Put the same {tag} in every stream"
+                                    + " id, or send the appends without a transaction (in redis-py:"
+                                    + " pipeline(transaction=False)). Use the same PARTITION_KEY"
+                                    + " only for new streams: on an existing stream, another key"
+                                    + " starts a second stream with the same id");
         }
         Failure failure = keyMismatch;
         if (failure != null && hasClientAppend) {

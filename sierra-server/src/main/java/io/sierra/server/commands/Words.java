@@ -6,20 +6,25 @@ import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.Excerpt;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.internal.TagKeyParser;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.spec.ArgumentSpec;
 import io.sierra.server.spec.CommandHelp;
 import io.sierra.server.spec.CommandSpec;
+import io.sierra.server.text.DidYouMean;
 import io.sierra.server.text.TimeText;
 import io.sierra.server.text.UnsignedNumber;
 import io.sierra.server.text.Utf8;
 import io.sierra.server.text.UuidParser;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.UUID;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +45,10 @@ public final class Words {
     /** Maximum length of an argument quoted in an error. */
     private static final int MAX_QUOTED_LENGTH_BYTES = 64;
 
+    /** Only from this length on can a word with several typos still be recognized. */
+    private static final int LONG_OPTION_LENGTH = 7;
+
+    private static final Pattern OPTION = Pattern.compile("[A-Za-z_-]{3,32}");
     private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
 
     private static final String UUID_EXAMPLE = " (such as 550e8400-e29b-41d4-a716-446655440000)";
@@ -112,7 +121,50 @@ public final class Words {
     /** Returns the error for an unexpected or missing next argument. */
     public RefusedException unexpected(String expected) {
         String found = atEnd() ? "end of input" : request.kind(position).label();
-        return invalidArgument("unexpected " + found + ": expected " + expected + butGot());
+        String option = intendedOption();
+        return invalidArgument(
+                "unexpected "
+                        + found
+                        + ": expected "
+                        + expected
+                        + butGot()
+                        + (option == null ? "" : "; did you mean " + option + "?"));
+    }
+
+    /** Throws an error that names the next argument if it is a misspelled option of the command. */
+    @Internal
+    public void refuseMisspelledOption() {
+        String option = intendedOption();
+        if (option != null) {
+            throw invalidArgument(
+                    "unknown option '%s'; did you mean %s?"
+                            .formatted(request.text(position), option));
+        }
+    }
+
+    /** Returns the option of this command that the next argument nearly spells, or null. */
+    private @Nullable String intendedOption() {
+        String word = isText() ? Excerpt.of(request.bytes(position), MAX_QUOTED_LENGTH_BYTES) : "";
+        if (!OPTION.matcher(word).matches()) {
+            return null;
+        }
+        String capitals = word.toUpperCase(Locale.ROOT);
+        List<String> known =
+                command.withSubcommands().stream()
+                        .flatMap(each -> tokensOf(each.arguments()))
+                        .toList();
+        return DidYouMean.nearest(capitals, known)
+                .filter(option -> !option.equals(capitals))
+                .filter(option ->
+                        word.length() >= LONG_OPTION_LENGTH
+                                || DidYouMean.isOneSlip(capitals, option))
+                .orElse(null);
+    }
+
+    private static Stream<String> tokensOf(List<ArgumentSpec> arguments) {
+        return arguments.stream()
+                .flatMap(each ->
+                        Stream.concat(Stream.ofNullable(each.token()), tokensOf(each.arguments())));
     }
 
     /** Returns an error suffix that quotes the next argument, if it is text or a number. */

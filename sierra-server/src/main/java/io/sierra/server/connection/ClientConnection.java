@@ -286,6 +286,10 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return frontEnd.node().leaderElsewhere(partitionId);
     }
 
+    Node node() {
+        return frontEnd.node();
+    }
+
     /** Batches the appends that this event loop iteration forwards to other nodes. */
     private void sendInOneRound() {
         if (channel.eventLoop() instanceof SingleThreadEventLoop loop && SendRound.begin()) {

@@ -2,6 +2,7 @@ package io.sierra.server.connection;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
 import java.util.ArrayList;
@@ -51,7 +52,18 @@ public final class CompletionQueue implements AppendSink {
     public void completed(AppendRequest request, AppendResult result) {
         PendingAppend append = (PendingAppend) request;
         append.finish(result);
-        queue.offer(append);
+        if (result instanceof AppendResult.Refused(Failure.EventIdConflict conflict)) {
+            Thread.startVirtualThread(() -> {
+                try {
+                    append.explain(conflict);
+                } finally {
+                    queue.offer(append);
+                    flush();
+                }
+            });
+        } else {
+            queue.offer(append);
+        }
     }
 
     /** Enqueues the result of a read or subscription. {@link #flush} wakes the event loop. */

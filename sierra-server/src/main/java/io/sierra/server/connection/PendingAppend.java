@@ -9,6 +9,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.storage.agent.AppendRequest;
+import java.io.IOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,9 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
 
     /** Written by the bucket thread, and published through the completion queue. */
     private @Nullable AppendResult result;
+
+    /** Written before the completion is queued, if the result is an event id conflict. */
+    private @Nullable IdConflictExplanation explanation;
 
     private boolean done;
     private int blockedBytes;
@@ -69,6 +73,15 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
     /** Stores the result. Called by the thread that completed the append. */
     final void finish(AppendResult appendResult) {
         result = appendResult;
+    }
+
+    /** Finds out what differs from the stored event. Blocks. */
+    final void explain(Failure.EventIdConflict conflict) {
+        try {
+            explanation = IdConflictExplanation.find(conflict, command, connection.node());
+        } catch (IOException _) {
+            // The error is correct without the explanation.
+        }
     }
 
     @Override
@@ -143,7 +156,9 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
 
     public String errorText(Failure failure) {
         String own = reply.errorText(failure);
-        return own != null ? own : connection.access().textOf(failure, command.partitionKey());
+        String text =
+                own != null ? own : connection.access().textOf(failure, command.partitionKey());
+        return explanation == null ? text : explanation.addTo(text, connection.access().limits());
     }
 
     protected void writeAppended(Appended appended, ReplyQueue out) {

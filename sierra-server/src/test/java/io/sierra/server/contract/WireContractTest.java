@@ -95,7 +95,7 @@ class WireContractTest extends AbstractServerTest<RealServer> {
         String conflict =
                 "IDCONFLICT event " + ID + " already exists in stream s at version 0 with other";
         assertThat(error("EAPPEND", "s", "E", "EVENT_ID", ID, "PAYLOAD", "q", "METADATA", "m"))
-                .isEqualTo(conflict + " content");
+                .isEqualTo(conflict + " content: the payload differs");
         assertThat(error("EAPPEND", "s", "F", "EVENT_ID", ID, "PAYLOAD", "p", "METADATA", "m"))
                 .startsWith(conflict);
         assertThat(call("ESVER", "s").number()).isEqualTo(1);
@@ -107,7 +107,7 @@ class WireContractTest extends AbstractServerTest<RealServer> {
                 .as("all of its events or none")
                 .startsWith("IDCONFLICT event " + ID)
                 .as("there may be a stream of this name under another key")
-                .endsWith(" with other content; this append is for partition key " + KEY);
+                .endsWith(" has another stream id; this append is for partition key " + KEY);
         assertThat(call("EPSEQ", KEY).number()).isEqualTo(1);
     }
 

@@ -241,7 +241,9 @@ final class ErrorCatalog {
                     new Example(
                             new Failure.EventIdConflict(ID, STREAM, 3),
                             "Use a new `EVENT_ID` for each new event. When you retry an append,"
-                                    + " send the same content as the first time."),
+                                + " send the same content as the first time, including the due time"
+                                + " of a deadline in the same transaction. The message also names"
+                                + " what differs."),
                     new Example(
                             new Failure.InvalidArgument(REASON),
                             "The message names the argument and the expected form, and quotes up to"

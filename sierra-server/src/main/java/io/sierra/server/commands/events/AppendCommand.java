@@ -45,6 +45,7 @@ public final class AppendCommand implements ServerCommand {
             } else if (hasPositionalPayload && words.isKeyword(EventArguments.PAYLOAD)) {
                 throw Words.invalidArgument("payload already specified as third value: " + FORM);
             } else if (!draft.takeOption(words)) {
+                draft.refuseMisspelledOption(words);
                 throw hasPositionalPayload && words.isText()
                         ? Words.invalidArgument("too many values: " + FORM)
                         : words.unexpected(OPTIONS);

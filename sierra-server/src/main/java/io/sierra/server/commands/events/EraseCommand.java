@@ -10,11 +10,13 @@ import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
 import io.sierra.server.groups.PositionStreams;
+import io.sierra.storage.deadline.internal.PendingDeadline;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +38,18 @@ public final class EraseCommand implements ServerCommand {
                         ? Long.MAX_VALUE
                         : words.takeNumber("last version (+ or number)");
         StreamOrder order = StreamOrder.take(words, streamId, Erasure.EVENT_NAME);
-        return order.request(client, new EraseTombstoneFactory(order, first, last), order::write);
+        EraseTombstoneFactory factory = new EraseTombstoneFactory(order, first, last);
+        AtomicBoolean erasesDeadline = new AtomicBoolean();
+        return order.request(
+                client,
+                (reader, partitionId, watermark, user) -> {
+                    EraseOrder tombstone = factory.make(reader, partitionId, watermark, user);
+                    erasesDeadline.set(
+                            tombstone != null
+                                    && factory.coversDeadline(tombstone, reader, watermark));
+                    return tombstone;
+                },
+                (stored, out) -> order.write(stored, erasesDeadline.get(), out));
     }
 
     record EraseTombstoneFactory(StreamOrder order, long first, long last)
@@ -67,6 +80,18 @@ public final class EraseCommand implements ServerCommand {
             return tombstone != null
                     ? tombstone
                     : forDeadlinesOnly(reader, partitionId, watermark, user);
+        }
+
+        /** Returns true if the leader erases a pending deadline along with the tombstone. */
+        boolean coversDeadline(EraseOrder tombstone, EventReader reader, long watermark)
+                throws IOException {
+            StreamId stream = order.streamId();
+            PendingDeadline pending =
+                    Deadline.isAllowedOn(stream)
+                            ? PendingDeadline.find(
+                                    reader, Deadline.recordStreamOf(stream), order.key(), watermark)
+                            : null;
+            return pending != null && pending.streamVersion() <= tombstone.lastVersion();
         }
 
         /**

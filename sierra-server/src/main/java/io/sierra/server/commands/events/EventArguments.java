@@ -34,6 +34,7 @@ final class EventArguments {
     private long timestampMillis = NewEvent.NOW;
     private byte @Nullable [] payload;
     private byte @Nullable [] metadata;
+    private int payloadPosition = -1;
 
     private EventArguments(StreamId streamId, byte[] name) {
         this.streamId = streamId;
@@ -61,8 +62,23 @@ final class EventArguments {
                 return false;
             }
         }
+        payloadPosition = words.position();
         payload = words.takeData();
         return payload != null;
+    }
+
+    /**
+     * Throws if an unexpected argument is a misspelled option, or the value of a misspelled option
+     * that was taken for the positional payload.
+     */
+    void refuseMisspelledOption(Words words) {
+        int unexpected = words.position();
+        words.refuseMisspelledOption();
+        if (unexpected == payloadPosition + 1) {
+            words.backTo(payloadPosition);
+            words.refuseMisspelledOption();
+            words.backTo(unexpected);
+        }
     }
 
     /** Consumes one option and its value. Returns false if the next argument is not an option. */

@@ -125,6 +125,7 @@ public final class LaterCommand implements ServerCommand {
             } else if (words.isKeyword(EventArguments.TIMESTAMP)
                     || (cancels && isData)
                     || !draft.takeOption(words)) {
+                draft.refuseMisspelledOption(words);
                 throw words.unexpected(
                         (cancels ? "" : "PAYLOAD, METADATA, ")
                                 + "EVENT_ID, PARTITION_KEY, EXPECTED_VERSION or end of input");

@@ -224,8 +224,12 @@ public record StreamOrder(
     }
 
     void write(@Nullable Stored stored, RespWriter out) {
+        write(stored, /* erasesDeadline= */ false, out);
+    }
+
+    void write(@Nullable Stored stored, boolean erasesDeadline, RespWriter out) {
         long events = stored == null ? 0 : stored.events();
-        out.mapHeader(events == 0 ? 2 : 7);
+        out.mapHeader((events == 0 ? 2 : 7) + (erasesDeadline ? 1 : 0));
         out.bulk("stream_id");
         out.bulk(streamId.utf8());
         out.bulk("events");
@@ -241,6 +245,10 @@ public record StreamOrder(
             out.integer(stored.partitionId);
             out.bulk("partition_sequence");
             out.integer(stored.partitionSequence);
+        }
+        if (erasesDeadline) {
+            out.bulk("deadlines");
+            out.integer(1);
         }
     }
 }

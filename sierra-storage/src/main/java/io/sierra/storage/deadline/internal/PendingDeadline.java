@@ -83,15 +83,15 @@ public record PendingDeadline(
     /** Returns the deadline of a record stream that is pending at a watermark, or null. */
     public static @Nullable PendingDeadline find(
             EventReader reader, ListedStream records, long watermark) throws IOException {
-        PartitionKey key = records.partitionKey();
+        return find(reader, records.streamId(), records.partitionKey(), watermark);
+    }
+
+    /** Like {@link #find(EventReader, ListedStream, long)}, for a record stream's id and key. */
+    public static @Nullable PendingDeadline find(
+            EventReader reader, StreamId records, PartitionKey key, long watermark)
+            throws IOException {
         PendingDeadline last =
-                FirstEvent.inStream(
-                                reader,
-                                records.streamId(),
-                                key,
-                                BACKWARDS,
-                                watermark,
-                                PendingDeadline::of)
+                FirstEvent.inStream(reader, records, key, BACKWARDS, watermark, PendingDeadline::of)
                         .orElse(null);
         return last != null
                         && reader.streamVersion(last.streamId, key, watermark)
