@@ -1,6 +1,7 @@
 """A member of the consumer group billing, with EFEED GROUP through redis-py. Start several, with different names.
 
-The worker exits on an error. It is safe to restart: the group delivers unacknowledged events again.
+The worker rejects an event whose handler fails, and exits on any other error. It is safe to restart: the group
+delivers unacknowledged events again.
 
     pip install redis
     python feed_worker.py worker-1 [port]
@@ -8,6 +9,7 @@ The worker exits on an error. It is safe to restart: the group delivers unacknow
 
 import json
 import sys
+from itertools import chain
 from typing import Any
 
 import redis  # type: ignore[import-not-found, unused-ignore]
@@ -19,12 +21,19 @@ def handle(event: dict[str, Any]) -> None:
 
 def work(client: Any, name: str) -> None:
     token = ""
+    rejected: dict[tuple[int, str], list[Any]] = {}
     while True:
-        options = ("ACK", token, "COUNT", 100, "BLOCK", 1000, "FORMAT", "JSON")
-        page = json.loads(client.execute_command("EFEED", "GROUP", "billing", name, *options))
+        ack = ["ACK", token, *chain(*rejected.values())]
+        options = ("COUNT", 100, "BLOCK", 1000, "FORMAT", "JSON")
+        page = json.loads(client.execute_command("EFEED", "GROUP", "billing", name, *ack, *options))
+        token, rejected = page["token"], {}
         for event in page["events"]:
-            handle(event)
-        token = page["token"]
+            stream = event["partition_id"], event["stream_id"]
+            if stream not in rejected:  # the rest of a rejected stream waits
+                try:
+                    handle(event)
+                except Exception as error:
+                    rejected[stream] = ["REJECT", stream[0], event["partition_sequence"], repr(error)]
 
 
 if __name__ == "__main__":

@@ -25,7 +25,11 @@ public enum Capability {
     @Internal
     FRACTIONS(Protocol.WITH_FRACTIONS, "EAPPEND FRACTION"),
     @Internal
-    BATCHED_SCANS(Protocol.WITH_BATCHED_SCANS, "batched reads for EFEED");
+    BATCHED_SCANS(Protocol.WITH_BATCHED_SCANS, "batched reads for EFEED"),
+    @Internal
+    REJECTIONS(Protocol.WITH_REJECTIONS, "REJECT"),
+    @Internal
+    FILTER_ROLLBACK(Protocol.WITH_REJECTIONS, "a lower FILTERVERSION");
 
     private final int protocol;
     private final String title;

@@ -92,6 +92,9 @@ public record Protocol(int newest, int oldest) {
     /** First version in which one read request can scan many partitions. */
     static final int WITH_BATCHED_SCANS = 8;
 
+    /** First version in which nodes preserve a consumer group's rejections and filter history. */
+    static final int WITH_REJECTIONS = 9;
+
     /** The range that this release supports. */
     public static final Protocol OWN = new Protocol(9, 1);
 

@@ -31,6 +31,7 @@ final class GroupMetrics {
     private final Map<String, Number> members = new TreeMap<>();
     private final Map<String, Number> unreadable = new TreeMap<>();
     private final Map<String, Number> parked = new TreeMap<>();
+    private final Map<String, Number> delayed = new TreeMap<>();
 
     /** The stall time by group and client, using the maximum if members share a name. */
     private final Map<Labels, Double> hangs = new TreeMap<>();
@@ -44,7 +45,7 @@ final class GroupMetrics {
         boolean isLagKnown = PartitionEnds.areKnown(node);
         GroupMetrics all = new GroupMetrics();
         try {
-            groups.forEachNearby(all::add);
+            groups.forEachNearbyWithDelayed(all::add);
         } catch (IOException | RuntimeException e) {
             LOG.debug("omitting consumer group metrics: the groups cannot be read", e);
             return;
@@ -71,6 +72,11 @@ final class GroupMetrics {
                 "group",
                 all.parked);
         out.gauges(
+                "group_delayed_streams",
+                "Number of streams that wait for the automatic retry of a rejected event.",
+                "group",
+                all.delayed);
+        out.gauges(
                 "group_member_hang_seconds",
                 "Time for which a stalled member has acknowledged none of its events. Present only"
                         + " for stalled members.",
@@ -82,12 +88,13 @@ final class GroupMetrics {
                 all.timeouts);
     }
 
-    private void add(Status status) {
+    private void add(Status status, int delayedStreams) {
         Group group = status.group();
         lags.put(status.name(), status.lag());
         members.put(status.name(), group.members().size());
         unreadable.put(status.name(), group.unreadable().size());
-        parked.put(status.name(), group.waiting().size());
+        parked.put(status.name(), group.waiting().size() - delayedStreams);
+        delayed.put(status.name(), delayedStreams);
         for (Member member : group.members()) {
             Hang hang = member.hang();
             if (hang != null && hangs.size() < MAX_STALLED_MEMBERS) {

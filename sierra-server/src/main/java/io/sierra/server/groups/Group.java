@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.BiPredicate;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.ToLongBiFunction;
@@ -106,6 +107,17 @@ public record Group(
             return aside.firstOpen(next);
         }
 
+        /** Returns true if an event still has to be delivered or acknowledged. */
+        boolean isOpen(String stream, long sequence) {
+            AsideStream parked = aside.find(stream);
+            return sequence >= (parked == null ? next : parked.sequence());
+        }
+
+        /** Starts a parking epoch, which makes the owner read the partition from its checkpoint. */
+        Share restarted() {
+            return with(aside.suspecting(/* end= */ 0));
+        }
+
         private Share with(SetAside newAside) {
             return new Share(next, owner, newAside);
         }
@@ -137,6 +149,10 @@ public record Group(
 
     private Group with(List<Member> newMembers, List<Share> newPartitions) {
         return new Group(filter, generation, newMembers, newPartitions, lastTimeout, maxDeliveries);
+    }
+
+    Group withShares(List<Share> shares) {
+        return with(members, shares);
     }
 
     /** Returns a group without members, at the given checkpoints. */
@@ -205,18 +221,21 @@ public record Group(
         return degraded().stream().filter(id -> readersOf(id).isEmpty()).sorted().toList();
     }
 
-    /**
-     * Returns the partitions that a member must give up: those beyond its fair share, those that it
-     * cannot read but others can, and those with a parked stream due for redelivery.
-     */
+    /** Returns the partitions to move, and those with a parked stream due for redelivery. */
     Set<Integer> partitionsToRelease(UUID member) {
+        Set<Integer> found = partitionsToMove(member);
+        partitionsOf(member).keySet().stream()
+                .filter(id -> partitions.get(id).aside().isDue())
+                .forEach(found::add);
+        return found;
+    }
+
+    /** Returns a member's partitions beyond its fair share, and those that only others can read. */
+    Set<Integer> partitionsToMove(UUID member) {
         Set<Integer> degraded = degraded();
         Set<Integer> found = new HashSet<>();
         int surplus = surplusOf(member);
         for (int id : partitionsOf(member).reversed().keySet()) {
-            if (partitions.get(id).aside().isDue()) {
-                found.add(id);
-            }
             if (degraded.contains(id)) {
                 List<UUID> readers = readersOf(id);
                 if (!readers.isEmpty() && !readers.contains(member)) {
@@ -424,7 +443,8 @@ public record Group(
             return share; // parking it again would lose the events in between
         }
         boolean canPark =
-                aside.has(event.stream()) || parkedStreams().count() < SetAside.MAX_STREAMS;
+                aside.find(event.stream()) != null
+                        || parkedStreams().count() < SetAside.MAX_STREAMS;
         long delay =
                 RedeliveryBackoff.delayMillis(
                         backoffMillis, aside.deliveriesWith(event), maxDeliveries);
@@ -435,15 +455,27 @@ public record Group(
 
     /** Requests redelivery of the chosen parked streams; {@code skips} omits the poison event. */
     Group redelivering(Predicate<AsideStream> isChosen, boolean skips) {
-        UnaryOperator<AsideStream> change =
-                stream ->
-                        stream.isWaiting() && isChosen.test(stream)
-                                ? stream.with(
-                                        AsideStream.State.DUE, stream.sequence() + (skips ? 1 : 0))
-                                : stream;
-        return with(
-                members,
-                partitions.stream().map(each -> each.with(each.aside().withEach(change))).toList());
+        return redelivering((_, stream) -> isChosen.test(stream), skips ? 1 : 0);
+    }
+
+    /** Requests redelivery of the parked streams that are chosen by partition id and stream. */
+    Group redeliveringWhere(BiPredicate<Integer, AsideStream> isChosen) {
+        return redelivering(isChosen, /* skipped= */ 0);
+    }
+
+    private Group redelivering(BiPredicate<Integer, AsideStream> isChosen, int skipped) {
+        List<Share> changed = new ArrayList<>();
+        for (Share share : partitions) {
+            int id = changed.size();
+            UnaryOperator<AsideStream> change =
+                    stream ->
+                            stream.isWaiting() && isChosen.test(id, stream)
+                                    ? stream.with(
+                                            AsideStream.State.DUE, stream.sequence() + skipped)
+                                    : stream;
+            changed.add(share.with(share.aside().withEach(change)));
+        }
+        return with(members, changed);
     }
 
     /** Assigns each unowned partition to the least loaded member that can read it. */

@@ -5,6 +5,7 @@ import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.NamedMember.Acknowledgement;
 import io.sierra.server.groups.internal.Receipt;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,22 +31,47 @@ record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness) {
                         .noneMatch(other -> !other.equals(namesake) && liveness.isUp(other));
     }
 
+    /** Returns true if the member would replace the group's filter with one of a lower version. */
+    boolean rollsBack(GroupMember member, Group group) {
+        return !hasFilterOf(member, group)
+                && member.filterOptions().version() < stream.options().filter().version();
+    }
+
     /** Adds a member that the group {@link #admits}. A new filter removes all other members. */
     Group with(GroupMember member, Group group) {
         boolean keepsFilter = hasFilterOf(member, group);
         FilterOptions known = stream.options().filter();
         FilterOptions wanted = member.filterOptions();
+        FilterHistory history = stream.options().history();
         stream.setOptions(
                 stream.options()
+                        .with(
+                                keepsFilter
+                                        ? history.reaching(wanted.version())
+                                        : history.replacing(
+                                                group, known.version(), wanted.version()))
                         .startedWith(
                                 keepsFilter && known.version() > wanted.version()
                                         ? known
                                         : wanted));
-        Group next = keepsFilter ? group : group.withFilter(member.filter());
+        Group next = keepsFilter ? group : history.rewound(group.withFilter(member.filter()));
         Member namesake = namesakeOf(member, next);
         return namesake == null
                 ? next.with(liveness.stateOf(member), member.filter())
                 : next.replaced(namesake.id(), liveness.stateOf(member), member.filter());
+    }
+
+    /** Completes an acknowledgement with its rejections; see {@link RejectionApplier}. */
+    Group with(List<RejectedEvent> events, Group before, Group acknowledged, boolean restarts) {
+        if (events.isEmpty()) {
+            return acknowledged;
+        }
+        RejectionApplier applier =
+                new RejectionApplier(
+                        before, acknowledged, stream.options(), System.currentTimeMillis());
+        Group next = applier.apply(events, restarts);
+        stream.setOptions(applier.options());
+        return next;
     }
 
     /**

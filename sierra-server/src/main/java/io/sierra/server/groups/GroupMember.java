@@ -4,12 +4,14 @@ import io.sierra.protocol.internal.Internal;
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.Group.Share;
 import io.sierra.server.groups.internal.FilterOptions;
+import io.sierra.storage.read.EventView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.UUID;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,6 +71,10 @@ public interface GroupMember {
     /** Suspends or resumes all deliveries, which delays the redelivery of a failed event. */
     @Internal
     default void setPaused(boolean isPaused) {}
+
+    /** Names the events that members have already handled under another filter. */
+    @Internal
+    default void setHandled(Predicate<EventView> isHandled) {}
 
     /** Returns the parts of the filter that only a polling member can have. */
     default FilterOptions filterOptions() {

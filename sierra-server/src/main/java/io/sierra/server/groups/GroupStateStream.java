@@ -292,7 +292,7 @@ final class GroupStateStream {
 
     private SystemStream.Change changeTo(@Nullable Group next, int limitBytes)
             throws GroupException {
-        GroupOptions options = options();
+        GroupOptions options = next == null ? GroupOptions.DEFAULT : options().neededBy(next);
         byte[] state = next == null ? new byte[0] : GroupText.write(next, options);
         if (state.length > limitBytes) {
             throw tooLarge(limitBytes, "use fewer members, shorter client names or fewer NAMES");

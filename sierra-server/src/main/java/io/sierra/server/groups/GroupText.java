@@ -51,10 +51,14 @@ import java.util.UUID;
  * This element then holds the checkpoint, and the top-level {@code next} stays at the first parked
  * event. A release without parking therefore redelivers events instead of losing them.
  *
- * <p>{@code "options"} holds the {@link GroupOptions}, unless they are the defaults.
+ * <p>{@code "options"} holds the {@link GroupOptions}, unless they are the defaults. The states of
+ * a {@link FilterHistory} are nested there in the same format.
  */
 public final class GroupText {
     private static final ObjectMapper MAPPER = new ObjectMapper();
+
+    /** Stands for epoch 0 with parked streams, which release 0.5.0 would not withhold. */
+    private static final long FIRST_ROUND = Integer.MIN_VALUE;
 
     private GroupText() {}
 
@@ -62,17 +66,35 @@ public final class GroupText {
         return write(group, GroupOptions.DEFAULT);
     }
 
-    /** Encodes a group with the options of another stored state. */
+    /** Encodes a group with those options of another stored state that refer to no position. */
     @Internal
     public static byte[] write(Group group, byte[] original) throws IOException {
-        return write(group, readOptions(original));
+        return write(group, readOptions(original).withNotes(Map.of()).with(FilterHistory.NONE));
+    }
+
+    /**
+     * Decodes a state, followed by the progress of the newer filter if the group is rolled back.
+     */
+    @Internal
+    public static List<Group> readAllFilters(byte[] payload) throws IOException {
+        Group saved = readOptions(payload).history().saved();
+        return saved == null ? List.of(read(payload)) : List.of(read(payload), saved);
     }
 
     static byte[] write(Group group, GroupOptions options) {
-        ObjectNode root = MAPPER.createObjectNode();
+        ObjectNode root = toJson(group);
         if (!options.equals(GroupOptions.DEFAULT)) {
             write(options, root.putObject("options"));
         }
+        try {
+            return MAPPER.writeValueAsBytes(root);
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static ObjectNode toJson(Group group) {
+        ObjectNode root = MAPPER.createObjectNode();
         ArrayNode names = root.putArray("names");
         group.filter().names().forEach(names::add);
         root.put("prefix", group.filter().streamPrefix());
@@ -102,11 +124,7 @@ public final class GroupText {
                 write(share, root.withArrayProperty("aside").addObject().put("partition", id));
             }
         }
-        try {
-            return MAPPER.writeValueAsBytes(root);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException(e);
-        }
+        return root;
     }
 
     private static void write(GroupOptions options, ObjectNode out) {
@@ -123,13 +141,32 @@ public final class GroupText {
                                 .put("member", member)
                                 .put("version", each.version())
                                 .put("ms", each.millis()));
+        options.notes()
+                .forEach((key, note) ->
+                        out.withObjectProperty("rejections")
+                                .putObject(key)
+                                .put("sequence", note.sequence())
+                                .put("deliveries", note.deliveries())
+                                .put("retry_at", note.retryAtMillis())
+                                .put("exhausted", note.isExhausted())
+                                .put("reason", note.encryptedReason()));
+        FilterHistory history = options.history();
+        if (history.saved() != null) {
+            out.put("rolled_back_from", history.rolledBackFrom())
+                    .set("saved", toJson(history.saved()));
+        }
+        history.passed().forEach(each -> out.withArrayProperty("passed").add(toJson(each)));
     }
 
     private static void write(Share share, ObjectNode out) {
         SetAside aside = share.aside();
         ArrayNode streams =
                 out.put("next", share.next())
-                        .put("round", aside.round())
+                        .put(
+                                "round",
+                                aside.round() == 0 && !aside.streams().isEmpty()
+                                        ? FIRST_ROUND
+                                        : aside.round())
                         .put("suspects_end", aside.suspectsEnd())
                         .put("blamed", aside.blamed())
                         .put("deliveries", aside.deliveries())
@@ -161,8 +198,12 @@ public final class GroupText {
 
     /** Decodes a group state; throws if the payload is not a valid state. */
     public static Group read(byte[] payload) throws IOException {
+        return readChecked(MAPPER.readTree(payload));
+    }
+
+    private static Group readChecked(JsonNode root) throws IOException {
         try {
-            return read(MAPPER.readTree(payload));
+            return read(root);
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
             throw new IOException("invalid consumer group state: " + e.getMessage(), e);
         }
@@ -176,13 +217,33 @@ public final class GroupText {
                     each.path("member").asText(),
                     new Extension(each.path("version").asLong(), each.path("ms").asLong()));
         }
+        Map<String, RejectionNote> notes = new HashMap<>();
+        options.path("rejections")
+                .forEachEntry((key, note) ->
+                        notes.put(
+                                key,
+                                new RejectionNote(
+                                        note.path("sequence").asLong(),
+                                        note.path("deliveries").asInt(),
+                                        note.path("retry_at").asLong(),
+                                        note.path("exhausted").asBoolean(),
+                                        note.path("reason").asText())));
+        List<Group> passed = new ArrayList<>();
+        for (JsonNode each : options.path("passed")) {
+            passed.add(readChecked(each));
+        }
         return new GroupOptions(
                 new FilterOptions(
                         options.path("filter_version").asLong(),
                         options.path("erasures").asBoolean()),
                 options.path("unstarted").asBoolean(),
                 options.path("backoff").asLong(Groups.DEFAULT_BACKOFF_MILLIS),
-                extensions);
+                extensions,
+                notes,
+                new FilterHistory(
+                        options.has("saved") ? readChecked(options.get("saved")) : null,
+                        options.path("rolled_back_from").asLong(),
+                        passed));
     }
 
     private static Group read(JsonNode root) throws IOException {
@@ -234,8 +295,9 @@ public final class GroupText {
                             stream.path("at").asLong(),
                             AsideStream.State.valueOf(stream.path("state").asText())));
         }
+        long round = aside.path("round").asLong();
         return new SetAside(
-                aside.path("round").asLong(),
+                round == FIRST_ROUND ? 0 : round,
                 aside.path("suspects_end").asLong(),
                 aside.path("blamed").asLong(),
                 aside.path("deliveries").asInt(),

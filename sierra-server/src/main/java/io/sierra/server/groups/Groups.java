@@ -9,7 +9,9 @@ import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.internal.FilterOptions;
+import io.sierra.server.groups.internal.GroupReport;
 import io.sierra.server.groups.internal.NamedMember;
+import io.sierra.server.groups.internal.Rejection;
 import io.sierra.server.internal.ConsumerLag;
 import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.internal.StateBudget;
@@ -30,8 +32,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -130,6 +134,9 @@ public final class Groups implements AutoCloseable {
         if (!member.filterOptions().equals(FilterOptions.NONE)) {
             require(Capability.GROUP_OPTIONS, "FILTERVERSION or ERASURES");
         }
+        if (member instanceof NamedMember named && !named.rejections().isEmpty()) {
+            require(Capability.REJECTIONS, "REJECT");
+        }
         long bytes =
                 GroupMemory.memberBytes(member)
                         + (joined.containsKey(name) ? 0 : GroupMemory.groupBytes(partitions()));
@@ -160,6 +167,33 @@ public final class Groups implements AutoCloseable {
                     group.joinSoon(member, start, done);
                     return group;
                 });
+        await(done);
+    }
+
+    /**
+     * Parks the stream of a subscriber's oldest unacknowledged event, which was sent in the given
+     * generation and parking epoch. Afterwards, the subscriber has been sent its new assignment.
+     */
+    public void reject(
+            String name, GroupMember member, Rejection rejection, long generation, long round)
+            throws GroupException, IOException {
+        require(Capability.REJECTIONS, "REJECT");
+        RejectedEvent event = RejectedEvent.read(rejection, node);
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        LocalGroupCoordinator found =
+                joined.computeIfPresent(
+                        name,
+                        (_, group) -> {
+                            group.rejectSoon(member, event, generation, round, done);
+                            return group;
+                        });
+        if (found == null) {
+            throw new GroupException(new Failure.NoSuchSubscription());
+        }
+        await(done);
+    }
+
+    private static void await(CompletableFuture<Void> done) throws GroupException, IOException {
         try {
             done.join();
         } catch (CompletionException e) {
@@ -220,7 +254,10 @@ public final class Groups implements AutoCloseable {
         GroupStateStream stream = existing(name);
         long[] positions = start.positions();
         stream.change(group -> {
-            stream.setOptions(stream.options().startedWith(stream.options().filter()));
+            stream.setOptions(
+                    stream.options()
+                            .startedWith(stream.options().filter())
+                            .with(FilterHistory.NONE));
             return group.setTo(positions);
         });
     }
@@ -272,6 +309,11 @@ public final class Groups implements AutoCloseable {
     }
 
     private void require(Capability capability, String option) throws GroupException, IOException {
+        require(node, capability, option);
+    }
+
+    static void require(Node node, Capability capability, String option)
+            throws GroupException, IOException {
         TopologyAdmin cluster = node.topology();
         if (cluster == null || !cluster.isConfirmed(capability)) {
             requireOnAllNodes(node.clusterStatus(), capability, option);
@@ -376,19 +418,51 @@ public final class Groups implements AutoCloseable {
      */
     public void forEach(Consumer<Status> visitor) throws IOException {
         PartitionEnds.requireKnown(node);
-        forEach(node.reader(), _ -> true, visitor);
+        forEach(node.reader(), _ -> true, (status, _) -> visitor.accept(status));
+    }
+
+    /** Like {@link #forEach}, and also describes each group's filter and failed events. */
+    @Internal
+    public void forEachWithReport(BiConsumer<Status, GroupReport> visitor) throws IOException {
+        PartitionEnds.requireKnown(node);
+        FailedEventReader events = new FailedEventReader(node.reader());
+        forEach(
+                node.reader(),
+                _ -> true,
+                (status, options) ->
+                        visitor.accept(
+                                status,
+                                events.reportOf(
+                                        status.group(), options, System.currentTimeMillis())));
     }
 
     /** Like {@link #forEach}, but only for groups stored on this node. */
     public void forEachNearby(Consumer<Status> visitor) throws IOException {
-        EventReader reader = node.reader().nearby();
-        forEach(reader, reader::isNear, visitor);
+        forEachNearbyWithDelayed((status, _) -> visitor.accept(status));
     }
 
-    private void forEach(EventReader reader, IntPredicate isListed, Consumer<Status> visitor)
+    /** Also passes the number of a group's parked streams that will be retried automatically. */
+    @Internal
+    public void forEachNearbyWithDelayed(ObjIntConsumer<Status> visitor) throws IOException {
+        EventReader reader = node.reader().nearby();
+        forEach(
+                reader,
+                reader::isNear,
+                (status, options) -> {
+                    Group group = status.group();
+                    Group undelayed =
+                            group.redeliveringWhere(
+                                    (id, stream) -> options.isDue(id, stream, Long.MAX_VALUE));
+                    visitor.accept(status, group.waiting().size() - undelayed.waiting().size());
+                });
+    }
+
+    private void forEach(
+            EventReader reader, IntPredicate isListed, BiConsumer<Status, GroupOptions> visitor)
             throws IOException {
         long[] ends = reader.watermarks(node.partitioning());
         ConsumerLag lags = new ConsumerLag(reader, ends);
+        FailedEventReader events = new FailedEventReader(reader);
         long[] listed = new long[ends.length];
         Arrays.setAll(listed, id -> isListed.test(id) && !isOffline(id) ? ends[id] : 0);
         StreamPage page =
@@ -403,7 +477,9 @@ public final class Groups implements AutoCloseable {
             if (group != null) {
                 String name = GroupStateStream.nameOf(stream.streamId());
                 long lag = state.options().isUnstarted() ? 0 : group.lag(lags::of);
-                visitor.accept(new Status(name, group, lag));
+                // Only the node of a member stores that a deleted event is no longer parked.
+                Group current = group.redeliveringWhere(events::isDeleted);
+                visitor.accept(new Status(name, current, lag), state.options());
             }
         }
     }

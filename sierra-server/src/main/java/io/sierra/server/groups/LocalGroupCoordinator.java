@@ -1,5 +1,7 @@
 package io.sierra.server.groups;
 
+import io.sierra.cluster.membership.Capability;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Timeout;
@@ -8,6 +10,7 @@ import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.NamedMember.Acknowledgement;
 import io.sierra.server.groups.internal.Receipt;
+import io.sierra.server.groups.internal.Rejection;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -61,6 +64,8 @@ final class LocalGroupCoordinator {
     private final MemberLivenessChecker liveness;
     private final MemberTimeoutDetector timeout;
     private final GroupMemory memory;
+    private final ParkedStreamScheduler scheduler;
+    private final IdleProgressDetector idleProgress = new IdleProgressDetector();
 
     /** Requests from other threads, a few per member. Each triggers a {@link #reconcile}. */
     private final BlockingQueue<Message> mailbox = new LinkedBlockingQueue<>();
@@ -91,6 +96,10 @@ final class LocalGroupCoordinator {
     private @Nullable Member predecessor;
 
     private boolean awaitsFailureReport;
+
+    /** True if the last join has replaced the filter with an older filter. */
+    private boolean isRollback;
+
     private boolean hasWarned;
     private boolean isClosing;
 
@@ -104,10 +113,19 @@ final class LocalGroupCoordinator {
         this.stream = stream;
         this.admission = new GroupAdmission(stream, liveness);
         this.liveness = liveness;
+        this.scheduler = new ParkedStreamScheduler(stream.node());
     }
 
     private sealed interface Message {
         record Join(GroupMember member, Groups.Start start, CompletableFuture<Void> done)
+                implements Message {}
+
+        record Reject(
+                GroupMember member,
+                RejectedEvent event,
+                long generation,
+                long round,
+                CompletableFuture<Void> done)
                 implements Message {}
 
         record Leave(UUID member) implements Message {}
@@ -120,6 +138,16 @@ final class LocalGroupCoordinator {
     /** Queues a {@link #join}, whose outcome completes {@code done}. Never blocks. */
     void joinSoon(GroupMember member, Groups.Start start, CompletableFuture<Void> done) {
         mailbox.add(new Message.Join(member, start, done));
+    }
+
+    /** Queues the rejection of an event that was sent in a generation and a parking epoch. */
+    void rejectSoon(
+            GroupMember member,
+            RejectedEvent event,
+            long generation,
+            long round,
+            CompletableFuture<Void> done) {
+        mailbox.add(new Message.Reject(member, event, generation, round, done));
     }
 
     /** Queues the removal of a member for the next {@link #reconcile}. Never blocks. */
@@ -164,6 +192,14 @@ final class LocalGroupCoordinator {
                     done.completeExceptionally(e);
                 }
             }
+            case Message.Reject request -> {
+                try {
+                    reject(request);
+                    request.done().complete(null);
+                } catch (GroupException | IOException | RuntimeException | Error e) {
+                    request.done().completeExceptionally(e);
+                }
+            }
             case Message.Leave(var id) -> {
                 GroupMember member = members.get(id);
                 if (member != null) {
@@ -189,12 +225,20 @@ final class LocalGroupCoordinator {
         for (Message message : mailbox) {
             if (message instanceof Message.Join join) {
                 join.done().completeExceptionally(new GroupException(new Failure.ShuttingDown()));
+            } else if (message instanceof Message.Reject reject) {
+                reject.done().completeExceptionally(new GroupException(new Failure.ShuttingDown()));
             }
         }
     }
 
     /** Adds a member. A subscriber receives its partitions at the next {@link #reconcile}. */
     void join(GroupMember member, Groups.Start start) throws GroupException, IOException {
+        List<RejectedEvent> rejected = new ArrayList<>();
+        if (member instanceof NamedMember named) {
+            for (Rejection rejection : named.rejections()) {
+                rejected.add(RejectedEvent.read(rejection, stream.node()));
+            }
+        }
         leaving.put(member.id(), member); // a failed append may still have been stored
         stream.awaitLatest();
         stream.createOrChange(known -> {
@@ -205,8 +249,19 @@ final class LocalGroupCoordinator {
                             : known.without(this::isDeparted);
             return withJoinOf(
                     member,
-                    stream.options().isUnstarted() ? group.setTo(start.positions()) : group);
+                    stream.options().isUnstarted() ? group.setTo(start.positions()) : group,
+                    rejected);
         });
+        logParked(stream.group());
+        if (isRollback) {
+            LOG.warn(
+                    "{}: member {} has rolled the filter back to FILTERVERSION {}; the events that"
+                            + " only version {} selects wait until that version returns",
+                    stream.streamId(),
+                    member.name(),
+                    member.filterOptions().version(),
+                    stream.options().history().rolledBackFrom());
+        }
         GroupMember replaced = predecessor == null ? null : members.remove(predecessor.id());
         if (replaced != null) {
             leaving.remove(replaced.id());
@@ -219,7 +274,51 @@ final class LocalGroupCoordinator {
         }
     }
 
-    private Group withJoinOf(GroupMember member, Group group) throws GroupException {
+    /** Stores a subscriber's rejection, and sends the subscriber the resulting assignment. */
+    private void reject(Message.Reject request) throws GroupException, IOException {
+        GroupMember member = request.member();
+        Rejection rejection = request.event().request();
+        int id = rejection.partitionId();
+        stream.change(group -> {
+            Group.Share share = group.partitions().get(id);
+            if (group.generation() != request.generation()
+                    || share.aside().round() != request.round()
+                    || !member.id().equals(share.owner())) {
+                return group; // the event is delivered again anyway
+            }
+            Group before = withPositionsOf(member, group);
+            Group acknowledged = before.moved(member.id(), Map.of(id, rejection.sequence() + 1));
+            return withRejections(
+                    List.of(request.event()), before, acknowledged, /* restarts= */ false);
+        });
+        Group group = stream.group();
+        if (group == null || !group.has(member.id()) || !members.containsKey(member.id())) {
+            throw new GroupException(new Failure.NoSuchSubscription());
+        }
+        logParked(group);
+        sendAssignment(member, group);
+    }
+
+    private Group withRejections(
+            List<RejectedEvent> events, Group before, Group acknowledged, boolean restarts) {
+        return noteParked(before, admission.with(events, before, acknowledged, restarts));
+    }
+
+    /** Keeps a member from parking, and thereby learning of, a stream that it may not read. */
+    private static void requireSelected(List<RejectedEvent> rejected, Group group)
+            throws GroupException {
+        for (RejectedEvent each : rejected) {
+            Unacknowledged.Event event = each.event();
+            if (event != null
+                    && !event.stream().startsWith(group.filter().streamPrefix())
+                    && SystemStreamKind.of(event.stream()) != SystemStreamKind.ERASED) {
+                throw new GroupException(new Failure.InvalidArgument(each.request().notInPage()));
+            }
+        }
+    }
+
+    private Group withJoinOf(GroupMember member, Group group, List<RejectedEvent> rejected)
+            throws GroupException, IOException {
         FilterOptions filter = stream.options().filter();
         if (!admission.admits(member, group)) {
             throw new GroupException(
@@ -229,11 +328,21 @@ final class LocalGroupCoordinator {
                                     filter.hasErasures() ? " with ERASURES" : "",
                                     filter.version()));
         }
+        isRollback = admission.rollsBack(member, group);
+        if (isRollback) {
+            Groups.require(stream.node(), Capability.FILTER_ROLLBACK, "a lower FILTERVERSION");
+        }
         Acknowledgement ack =
                 member instanceof NamedMember named
                         ? named.acknowledgementFor(group, filter)
                         : null;
-        Group next = ack == null ? group : admission.with(ack, group);
+        Group next = group;
+        if (ack != null) {
+            requireSelected(rejected, group);
+            next =
+                    withRejections(
+                            rejected, group, admission.with(ack, group), /* restarts= */ true);
+        }
         Member previous = GroupAdmission.namesakeOf(member, group);
         for (GroupMember local : members.values()) {
             if (previous != null && previous.id().equals(local.id())) {
@@ -305,16 +414,22 @@ final class LocalGroupCoordinator {
 
     private void logParked(@Nullable Group group) {
         if (group != null && !unlogged.isEmpty()) {
-            unlogged.retainAll(group.waiting());
-            for (AsideStream aside : unlogged) {
-                LOG.warn(
-                        "{}: {} members ended without acknowledging version {} of stream {}; this"
-                            + " event and the later events of the stream are parked until EGROUP"
-                            + " RETRY or SKIP",
-                        stream.streamId(),
-                        group.maxDeliveries(),
-                        aside.version(),
-                        aside.id());
+            for (int id = 0; id < group.partitions().size(); id++) {
+                for (AsideStream aside : group.partitions().get(id).aside().streams()) {
+                    RejectionNote note = stream.options().noteOf(id, aside);
+                    if (unlogged.contains(aside) && (note == null || note.retryAtMillis() == 0)) {
+                        LOG.warn(
+                                "{}: {} version {} of stream {}; this event and the later events of"
+                                        + " the stream are parked until EGROUP RETRY or SKIP",
+                                stream.streamId(),
+                                note == null
+                                        ? group.maxDeliveries()
+                                                + " members ended without acknowledging"
+                                        : "a member rejected",
+                                aside.version(),
+                                aside.id());
+                    }
+                }
             }
         }
         unlogged.clear();
@@ -325,6 +440,12 @@ final class LocalGroupCoordinator {
         if (now - savedAt >= CHECKPOINT_INTERVAL_NANOS) {
             savedAt = now;
             members.values().stream().filter(GroupMember::takeMoved).forEach(moved::add);
+            Group group = stream.group();
+            if (group != null) {
+                List<GroupMember> idle =
+                        members.values().stream().filter(each -> !moved.contains(each)).toList();
+                moved.addAll(idleProgress.find(idle, group, stream.node()));
+            }
         }
     }
 
@@ -348,16 +469,34 @@ final class LocalGroupCoordinator {
                 // Other nodes removed the member while this node was unreachable.
                 next = admission.with(member, next);
             }
-            long generation = next.generation();
             if (moved.contains(member)) {
                 next = withPositionsOf(member, next);
             }
-            Map<Integer, Long> givenUp =
-                    ofThisRound(member, next, () -> member.givenUp(generation));
+            Map<Integer, Long> givenUp = readyForHandover(member, next);
             next = givenUp.isEmpty() ? next : next.handedOver(member.id(), givenUp);
             next = withHealthOf(member, next);
         }
-        return next;
+        return scheduler.withDue(next, stream.options(), members.keySet());
+    }
+
+    /**
+     * Returns the checkpoints of a member's revoked partitions. A redelivery alone waits for the
+     * partition's in-flight events, which would otherwise be delivered twice for each delay.
+     */
+    private static Map<Integer, Long> readyForHandover(GroupMember member, Group group) {
+        Member known = group.memberOf(member.id());
+        if (known == null || member.givenUp(group.generation()).isEmpty()) {
+            return Map.of();
+        }
+        Set<Integer> busy =
+                new HashSet<>(member.unacknowledged(group.generation()).ends().keySet());
+        busy.removeAll(group.partitionsToMove(member.id()));
+        Map<Integer, Long> givenUp =
+                ofThisRound(member, group, () -> member.givenUp(group.generation()));
+        if (known.hang() == null) {
+            givenUp.keySet().removeAll(busy);
+        }
+        return givenUp;
     }
 
     private static Group withPositionsOf(GroupMember member, Group group) {
@@ -411,7 +550,11 @@ final class LocalGroupCoordinator {
                         events,
                         System.currentTimeMillis(),
                         stream.options().backoffMillis());
-        List<AsideStream> before = group.waiting();
+        return noteParked(group, next);
+    }
+
+    private Group noteParked(Group previous, Group next) {
+        List<AsideStream> before = previous.waiting();
         next.waiting().stream().filter(parked -> !before.contains(parked)).forEach(unlogged::add);
         return next;
     }
@@ -482,6 +625,7 @@ final class LocalGroupCoordinator {
         if (isPaused(member, group)) {
             member.setPaused(true); // resuming must wait until the member has the assignment
         }
+        member.setHandled(stream.options().history()::hasHandled);
         member.assign(group.partitionsOf(member.id()), group.generation(), group.partitions());
         member.giveUp(group.partitionsToRelease(member.id()));
         if (member instanceof NamedMember named) {

@@ -3,8 +3,9 @@ package io.sierra.server.groups;
 import java.util.UUID;
 
 /**
- * Delays the next delivery of an event that has failed. The whole member waits, so that an outage
- * of its handler uses up the deliveries of only one event at a time.
+ * Delays the next delivery of an event that has failed. Unless a rejection has parked the event's
+ * stream, the whole member waits, so that an outage of its handler uses up the deliveries of only
+ * one event at a time.
  *
  * <p>A {@linkplain SetAside#round parking epoch} only has to grow, so a failure raises the epoch to
  * the Unix time of the next delivery. Nodes of every release preserve this value.
@@ -19,14 +20,29 @@ final class RedeliveryBackoff {
 
     static long delayMillis(long firstMillis, int failures, int maxDeliveries) {
         int factor = 1 << Math.min(failures - 1, MAX_DOUBLINGS);
-        return firstMillis * Math.max(factor, failures + 1 >= maxDeliveries ? LAST_FACTOR : 1);
+        boolean isLast = maxDeliveries > 0 && failures + 1 >= maxDeliveries;
+        return firstMillis * Math.max(factor, isLast ? LAST_FACTOR : 1);
     }
 
-    /** Returns true if a member must wait. Ignores a time that only a wrong clock can explain. */
+    static long longestMillis(long firstMillis) {
+        return firstMillis << MAX_DOUBLINGS;
+    }
+
+    /** Returns true if a member must wait. */
     static boolean pauses(UUID member, Group group, long firstMillis, long nowMillis) {
-        return group.maxDeliveries() > 0
-                && group.blamedOf(member)
-                        .mapToLong(aside -> aside.round() - nowMillis)
-                        .anyMatch(left -> left > 0 && left <= firstMillis << (MAX_DOUBLINGS + 1));
+        return group.blamedOf(member)
+                .anyMatch(aside -> pauses(aside, group, firstMillis, nowMillis));
+    }
+
+    /**
+     * Returns true if a partition pauses its owner. Ignores a time that only a wrong clock
+     * explains.
+     */
+    static boolean pauses(SetAside aside, Group group, long firstMillis, long nowMillis) {
+        long left = aside.round() - nowMillis;
+        return aside.deliveries() > 0
+                && (group.maxDeliveries() > 0 || aside.blamesRejection())
+                && left > 0
+                && left <= 2 * longestMillis(firstMillis);
     }
 }

@@ -5,6 +5,7 @@ import io.sierra.server.groups.Unacknowledged.Event;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The parked streams and suspected poison events of a consumer group in one partition.
@@ -54,8 +55,13 @@ public record SetAside(
                 .anyMatch(known -> known.id().equals(stream) && known.state() != State.RETURNING);
     }
 
-    boolean has(String stream) {
-        return streams.stream().anyMatch(known -> known.id().equals(stream));
+    @Nullable AsideStream find(String stream) {
+        return streams.stream().filter(known -> known.id().equals(stream)).findAny().orElse(null);
+    }
+
+    /** Returns true if the blamed event was rejected, which unlike a crash leaves no suspects. */
+    boolean blamesRejection() {
+        return suspectsEnd <= blamed;
     }
 
     /** Returns true if a stream's redelivery is waiting for the partition to be handed over. */

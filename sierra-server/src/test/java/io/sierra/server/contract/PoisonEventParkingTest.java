@@ -234,7 +234,8 @@ class PoisonEventParkingTest {
 
             work(server::connect, _ -> crashedOn.size() < 6, "a@0");
 
-            assertThat(group(server::connect).map()).containsOnlyKeys("group", "lag", "members");
+            assertThat(group(server::connect).map())
+                    .containsOnlyKeys("group", "lag", "members", "filter");
         }
     }
 

@@ -30,7 +30,7 @@ sealed interface ExportedCheckpoint {
         }
         return line.payload().length == 0
                 ? null
-                : new GroupCheckpoint(GroupText.read(line.payload()), line.payload());
+                : new GroupCheckpoint(GroupText.readAllFilters(line.payload()), line.payload());
     }
 
     /** Returns the first sequence of the partition that the consumer has not processed. */
@@ -49,9 +49,13 @@ sealed interface ExportedCheckpoint {
     }
 
     /** The checkpoint of a consumer group. The imported group starts without members. */
-    record GroupCheckpoint(Group group, byte[] payload) implements ExportedCheckpoint {
+    record GroupCheckpoint(List<Group> filters, byte[] payload) implements ExportedCheckpoint {
         @Override
         public long next(int partition) {
+            return filters.stream().mapToLong(group -> next(group, partition)).min().orElseThrow();
+        }
+
+        private static long next(Group group, int partition) {
             return partition >= 0 && partition < group.partitions().size()
                     ? group.partitions().get(partition).firstOpen()
                     : 0;
@@ -59,7 +63,10 @@ sealed interface ExportedCheckpoint {
 
         @Override
         public boolean selects(String name, String idPrefix) {
-            Group.Filter filter = group.filter();
+            return filters.stream().anyMatch(group -> selects(group.filter(), name, idPrefix));
+        }
+
+        private static boolean selects(Group.Filter filter, String name, String idPrefix) {
             return (filter.names().isEmpty() || filter.names().contains(name))
                     && (filter.streamPrefix().startsWith(idPrefix)
                             || idPrefix.startsWith(filter.streamPrefix()));
@@ -67,6 +74,7 @@ sealed interface ExportedCheckpoint {
 
         @Override
         public byte[] at(long[] positions, EventLocator locator) throws IOException {
+            Group group = filters.getFirst();
             return GroupText.write(
                     new Group(
                             group.filter(),

@@ -15,8 +15,10 @@ import io.sierra.server.commands.internal.FieldsArgument;
 import io.sierra.server.commands.internal.FilterArguments;
 import io.sierra.server.commands.internal.GroupRequests;
 import io.sierra.server.groups.internal.FilterOptions;
+import io.sierra.server.groups.internal.Rejection;
 import io.sierra.server.internal.PollerRegistry.MemberKey;
 import io.sierra.server.resp.internal.EventFields;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -44,6 +46,7 @@ final class FeedArguments {
     private @Nullable MemberKey member;
     private boolean hasAck;
     private @Nullable GroupToken ack;
+    private final List<Rejection> rejections = new ArrayList<>();
     private boolean leaves;
     private boolean hasErasures;
     private long filterVersion;
@@ -77,6 +80,18 @@ final class FeedArguments {
     }
 
     private void checkGroupOptions() {
+        for (Rejection rejection : rejections) {
+            if (ack == null) {
+                throw Words.invalidArgument(
+                        "REJECT needs GROUP, and ACK with the token of the event's page");
+            }
+            if (ack.checkpoints().stream()
+                    .noneMatch(each ->
+                            each.partitionId() == rejection.partitionId()
+                                    && each.next() > rejection.sequence())) {
+                throw Words.invalidArgument(rejection.notInPage());
+            }
+        }
         if (member == null) {
             if (hasAck || leaves) {
                 throw Words.invalidArgument(
@@ -107,6 +122,11 @@ final class FeedArguments {
             Words.requireFirst(!hasAck, "ACK");
             hasAck = true;
             ack = takeToken(words, "ACK", GroupToken::decode);
+        } else if (words.takeKeyword("REJECT")) {
+            int partitionId =
+                    Math.clamp(words.takeNumber("partition_id after REJECT"), 0, Integer.MAX_VALUE);
+            long sequence = words.takeNumber("partition_sequence after REJECT <partition_id>");
+            rejections.add(GroupRequests.takeRejection(words).at(partitionId, sequence));
         } else if (words.takeKeyword("LEAVE")) {
             Words.requireFirst(!leaves, "LEAVE");
             leaves = true;
@@ -147,7 +167,7 @@ final class FeedArguments {
             }
         } else if (!filter.takeStreamPrefix() && !filter.takeNames()) {
             throw words.unexpected(
-                    "AFTER, NAME, GROUP, ACK, LEAVE, FROM, STREAMPREFIX, NAMES, ERASURES,"
+                    "AFTER, NAME, GROUP, ACK, REJECT, LEAVE, FROM, STREAMPREFIX, NAMES, ERASURES,"
                             + " FILTERVERSION, COUNT, BLOCK, FIELDS or FORMAT");
         }
     }
@@ -217,6 +237,10 @@ final class FeedArguments {
     /** Returns the token to acknowledge, or null if it is absent or empty. */
     @Nullable GroupToken ack() {
         return ack;
+    }
+
+    List<Rejection> rejections() {
+        return rejections;
     }
 
     boolean leaves() {

@@ -1,18 +1,22 @@
 package io.sierra.server.commands.feed;
 
 import io.sierra.cluster.internal.PollControl;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.follow.ClientPoll;
+import io.sierra.server.commands.internal.GroupRequests;
 import io.sierra.server.connection.Request;
+import io.sierra.server.resp.Arguments;
 import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * {@code EFEED [[AFTER <token>] [NAME <name>] | GROUP <group> <consumer> [ACK <token>] [LEAVE]]
- * [FROM START | FROM LATEST | FROM TIME <time>] [STREAMPREFIX <prefix>] [NAMES <n> <name> …] [COUNT
- * <n>] [BLOCK <ms>] [ERASURES] [FILTERVERSION <n>] [FORMAT JSON]}.
+ * {@code EFEED [[AFTER <token>] [NAME <name>] | GROUP <group> <consumer> [ACK <token> [REJECT
+ * <partition_id> <sequence> <reason> [DELAY <ms> | PARK]] …] [LEAVE]] [FROM START | FROM LATEST |
+ * FROM TIME <time>] [STREAMPREFIX <prefix>] [NAMES <n> <name> …] [COUNT <n>] [BLOCK <ms>]
+ * [ERASURES] [FILTERVERSION <n>] [FORMAT JSON]}.
  */
 public final class FeedCommand implements ServerCommand {
     @Override
@@ -28,6 +32,12 @@ public final class FeedCommand implements ServerCommand {
                 List.of(),
                 () -> IntStream.range(0, arguments.startsAtLatest() ? partitionCount : 0),
                 () -> begin(arguments, client));
+    }
+
+    @Internal
+    @Override
+    public int shownElements(Arguments request) {
+        return GroupRequests.elementsBeforeReason(request);
     }
 
     private static void begin(FeedArguments arguments, Client client) {

@@ -73,7 +73,9 @@ final class GroupPoll extends FeedReply {
 
     private Claim attachOrJoin(Poller poller) {
         CompletableFuture<@Nullable RefusedException> join = new CompletableFuture<>();
-        if (registry.members().get(key) instanceof PollingMember known
+        // Rejections need a join, which stores them together with the acknowledgement.
+        if (arguments.rejections().isEmpty()
+                && registry.members().get(key) instanceof PollingMember known
                 && known.filter()
                         .equals(TrackedMember.filterOf(arguments.asSubscription().options()))
                 && known.filterOptions().equals(arguments.filterOptions())
@@ -186,7 +188,11 @@ final class GroupPoll extends FeedReply {
     }
 
     private EventFilter filterOf(MemberAssignment assignment) {
-        return event -> wanted.matches(event) && assignment.shouldDeliver(event);
+        PollingMember member = Objects.requireNonNull(claim).member();
+        return event ->
+                wanted.matches(event)
+                        && assignment.shouldDeliver(event)
+                        && !member.isHandled(event);
     }
 
     /** Returns the available partitions of the member. Fails a final attempt if there are none. */

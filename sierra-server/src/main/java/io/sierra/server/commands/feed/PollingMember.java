@@ -17,6 +17,7 @@ import io.sierra.server.groups.Unacknowledged;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.Receipt;
+import io.sierra.server.groups.internal.Rejection;
 import io.sierra.server.internal.PollerRegistry;
 import io.sierra.server.internal.PollerRegistry.MemberKey;
 import io.sierra.server.internal.PollerStatus;
@@ -56,6 +57,9 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
 
     /** The token of the joining poll. Confined to the group's thread. */
     private @Nullable GroupToken inherited;
+
+    /** The rejections of the joining poll, until the join is stored. */
+    private List<Rejection> rejections;
 
     /** The last request for more time. Confined to the group's thread. */
     private long lastExtension = -1;
@@ -98,6 +102,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         this.filterOptions = arguments.filterOptions();
         this.maxPageEvents = limit.bytes() / EventHeader.FIXED_BYTES;
         this.inherited = arguments.ack();
+        this.rejections = arguments.rejections();
         this.poller = poller;
     }
 
@@ -259,6 +264,11 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     }
 
     @Override
+    public List<Rejection> rejections() {
+        return rejections;
+    }
+
+    @Override
     public List<Receipt> receipts(long generation) {
         Snapshot state = tracker.snapshot();
         List<Receipt> receipts = new ArrayList<>();
@@ -294,6 +304,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     protected synchronized void deliver(GroupInstruction instruction) {
         if (tracker.snapshot().instructions() == 0) { // the join is stored
             inherited = null;
+            rejections = List.of();
             if (registry.members().put(key, this) instanceof PollingMember predecessor) {
                 predecessor.exclude();
             }

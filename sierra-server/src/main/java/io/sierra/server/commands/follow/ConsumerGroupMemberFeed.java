@@ -9,20 +9,27 @@ import io.sierra.cluster.subscription.Subscription;
 import io.sierra.cluster.subscription.Subscriptions;
 import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.commands.Words;
+import io.sierra.server.commands.internal.GroupRequests;
 import io.sierra.server.commands.internal.InFlightTracker;
 import io.sierra.server.commands.internal.InFlightTracker.AssignmentChange;
 import io.sierra.server.commands.internal.InFlightTracker.GroupInstruction;
 import io.sierra.server.commands.internal.TrackedMember;
 import io.sierra.server.commands.push.EventMatcher;
 import io.sierra.server.connection.ClientConnection;
+import io.sierra.server.connection.RefusedException;
 import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
+import io.sierra.server.groups.internal.Rejection;
 import io.sierra.server.resp.ErrorReplies;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventView;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +40,9 @@ import org.jspecify.annotations.Nullable;
 final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
     /** The maximum window, limited because the position of each unacknowledged event is stored. */
     static final long MAX_WINDOW = 100_000;
+
+    /** How often a rejection checks whether the subscription has ended and dropped its task. */
+    private static final long END_CHECK_MILLIS = 100;
 
     /** The interval at which read positions are recorded if the client requested no heartbeats. */
     private static final long POSITION_INTERVAL_MILLIS = 2000;
@@ -52,6 +62,9 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
     /** True if any partition has a redelivery filter. Confined to the subscription thread. */
     private boolean hasRedeliveryFilters;
 
+    /** Set if a rejection was not stored. A pipelined EACK must not pass the rejected event. */
+    @Published private volatile boolean ignoresAcknowledgements;
+
     ConsumerGroupMemberFeed(
             String groupName,
             String clientName,
@@ -69,9 +82,10 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
                         ? ClientConnection.textOf(subscriber.connection().remoteAddress())
                         : clientName;
         long heartbeatMillis = command.options().heartbeatMillis();
-        EventFilter wanted =
+        EventFilter selected =
                 EventMatcher.withoutPending(
                         command, withoutServerState(EventMatcher.of(command.options())));
+        EventFilter wanted = event -> selected.matches(event) && !isHandled(event);
         this.subscription =
                 subscriptions.openWithoutPartitions(
                         command.window(),
@@ -112,8 +126,54 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
 
     @Override
     public void acknowledge(long cursor) {
-        tracker.acknowledge(cursor);
-        subscription.acknowledge(cursor);
+        if (!ignoresAcknowledgements) {
+            tracker.acknowledge(cursor);
+            subscription.acknowledge(cursor);
+        }
+    }
+
+    /**
+     * Rejects the event at a cursor, and acknowledges the earlier events. Returns the last cursor
+     * at which the client must skip the events of that stream. Blocks.
+     */
+    long reject(long cursor, Rejection rejection) {
+        InFlightTracker.SentEvent event;
+        try {
+            event = tracker.acknowledgeBefore(cursor);
+        } catch (IllegalArgumentException e) {
+            throw Words.invalidArgument(String.valueOf(e.getMessage()));
+        }
+        try {
+            if (event != null) {
+                groups.reject(
+                        groupName(),
+                        this,
+                        rejection.at(event.partitionId(), event.sequence()),
+                        event.generation(),
+                        event.round());
+            }
+        } catch (GroupException | IOException | RuntimeException e) {
+            RefusedException refusal = GroupRequests.refusal(e);
+            ignoresAcknowledgements = true;
+            endWith(refusal.text());
+            throw refusal;
+        }
+        CompletableFuture<Long> last = new CompletableFuture<>();
+        subscription.execute(() -> { // after the new assignment, and between two events
+            long skippable = tracker.lastSkippable(cursor);
+            acknowledge(cursor);
+            last.complete(skippable);
+        });
+        while (!last.isDone() && !subscription.hasEnded()) {
+            var _ =
+                    last.copy()
+                            .completeOnTimeout(cursor, END_CHECK_MILLIS, TimeUnit.MILLISECONDS)
+                            .join();
+        }
+        if (!last.isDone()) {
+            throw new RefusedException(new Failure.NoSuchSubscription());
+        }
+        return last.join();
     }
 
     @Override

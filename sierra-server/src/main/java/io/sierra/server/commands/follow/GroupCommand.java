@@ -3,12 +3,10 @@ package io.sierra.server.commands.follow;
 import io.sierra.cluster.subscription.Subscriptions;
 import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.internal.GroupRequests;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
@@ -130,12 +128,7 @@ public final class GroupCommand implements ServerCommand {
     }
 
     private static void begin(String name, BlockingOperation work, Client client) {
-        User limits = client.access().limits();
-        StreamId stream = Groups.streamOf(name);
-        if (limits != null && !limits.mayAppendTo(stream)) {
-            throw new RefusedException(
-                    "NOPERM this command needs permission to append to the stream " + stream);
-        }
+        GroupRequests.requireAppendPermission(client, name);
         client.async()
                 .beginBlocking(() -> {
                     try {

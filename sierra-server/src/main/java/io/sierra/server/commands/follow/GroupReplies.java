@@ -4,15 +4,20 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.internal.GroupRequests;
-import io.sierra.server.groups.AsideStream;
+import io.sierra.server.groups.Group;
 import io.sierra.server.groups.Group.Hang;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Timeout;
 import io.sierra.server.groups.Groups;
+import io.sierra.server.groups.internal.GroupReport;
 import io.sierra.server.resp.ReplyKey;
 import io.sierra.server.resp.RespWriter;
 import java.io.IOException;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the reply to {@code ESUBS GROUPS}. */
@@ -30,8 +35,8 @@ final class GroupReplies {
     private static final ReplyKey TIME = ReplyKey.of("time");
     private static final ReplyKey MAX_DELIVERIES = ReplyKey.of("max_deliveries");
     private static final ReplyKey SET_ASIDE = ReplyKey.of("set_aside");
-    private static final ReplyKey STREAM_ID = ReplyKey.of("stream_id");
-    private static final ReplyKey STREAM_VERSION = ReplyKey.of("stream_version");
+    private static final ReplyKey PAUSES = ReplyKey.of("pauses");
+    private static final ReplyKey FILTER = ReplyKey.of("filter");
 
     private GroupReplies() {}
 
@@ -45,9 +50,9 @@ final class GroupReplies {
 
     private static Runnable find(@Nullable User limits, Groups all, ListReply reply) {
         try {
-            all.forEach(group -> {
+            all.forEachWithReport((group, report) -> {
                 if (limits == null || limits.sees(Groups.streamOf(group.name()))) {
-                    reply.add(out -> write(group, limits, out));
+                    reply.add(out -> write(group, report, limits, out));
                 }
             });
             return reply::send;
@@ -59,16 +64,16 @@ final class GroupReplies {
     }
 
     /** Writes one group. Fields that report problems are omitted when empty. */
-    private static void write(Groups.Status status, @Nullable User limits, RespWriter out) {
+    private static void write(
+            Groups.Status status, GroupReport report, @Nullable User limits, RespWriter out) {
         List<Integer> unreadable = status.group().unreadable();
         Timeout timeout = status.group().lastTimeout();
         int maxDeliveries = status.group().maxDeliveries();
-        List<AsideStream> parked =
-                status.group().waiting().stream()
-                        .filter(item -> limits == null || limits.sees(StreamId.of(item.id())))
-                        .toList();
+        List<GroupReport.Failed> parked = visible(report.parked(), limits);
+        List<GroupReport.Failed> pauses = visible(report.pauses(), limits);
         out.mapHeader(
-                3
+                4
+                        + (pauses.isEmpty() ? 0 : 1)
                         + (unreadable.isEmpty() ? 0 : 1)
                         + (timeout == null ? 0 : 1)
                         + (maxDeliveries == 0 ? 0 : 1)
@@ -98,18 +103,74 @@ final class GroupReplies {
         if (!parked.isEmpty()) {
             out.key(SET_ASIDE);
             out.arrayHeader(parked.size());
-            parked.forEach(stream -> write(stream, out));
+            parked.forEach(event -> write(event, out));
+        }
+        if (!pauses.isEmpty()) {
+            out.key(PAUSES);
+            out.arrayHeader(pauses.size());
+            pauses.forEach(event -> write(event, out));
+        }
+        out.key(FILTER);
+        write(status.group().filter(), report, out);
+    }
+
+    private static List<GroupReport.Failed> visible(
+            List<GroupReport.Failed> events, @Nullable User limits) {
+        return events.stream()
+                .filter(event ->
+                        limits == null
+                                || event.stream() == null
+                                || limits.sees(StreamId.of(event.stream())))
+                .toList();
+    }
+
+    private static void write(Group.Filter filter, GroupReport report, RespWriter out) {
+        out.mapHeader(report.rolledBackFrom() == 0 ? 4 : 5);
+        out.bulk("names");
+        out.arrayHeader(filter.names().size());
+        filter.names().forEach(out::bulk);
+        out.bulk("stream_prefix");
+        out.bulk(filter.streamPrefix());
+        out.bulk("erasures");
+        out.bool(report.filter().hasErasures());
+        out.bulk("version");
+        out.integer(report.filter().version());
+        if (report.rolledBackFrom() != 0) {
+            out.bulk("rolled_back_from");
+            out.integer(report.rolledBackFrom());
         }
     }
 
-    private static void write(AsideStream stream, RespWriter out) {
-        out.mapHeader(3);
-        out.key(STREAM_ID);
-        out.bulk(stream.id());
-        out.key(STREAM_VERSION);
-        out.integer(stream.version());
-        out.key(TIME);
-        out.integer(stream.atMillis());
+    /** Writes a failed event, without the fields that are unknown or do not apply. */
+    private static void write(GroupReport.Failed event, RespWriter out) {
+        GroupReport.Contents contents = event.contents();
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        if (event.stream() != null) {
+            fields.put("stream_id", event.stream());
+            fields.put("stream_version", event.version());
+        }
+        fields.put("time", event.parkedMillis() == 0 ? null : event.parkedMillis());
+        fields.put("member", event.member());
+        fields.put("partition_id", event.partitionId());
+        if (contents != null) {
+            fields.put("partition_key", contents.partitionKey());
+            fields.put("event_name", contents.name());
+            fields.put("reason", contents.reason());
+        }
+        fields.put("cause", event.cause().name().toLowerCase(Locale.ROOT));
+        fields.put("deliveries", event.deliveries() == 0 ? null : event.deliveries());
+        fields.put(
+                "next_attempt", event.nextAttemptMillis() == 0 ? null : event.nextAttemptMillis());
+        fields.values().removeIf(Objects::isNull);
+        out.mapHeader(fields.size());
+        fields.forEach((key, value) -> {
+            out.bulk(key);
+            if (value instanceof Number number) {
+                out.integer(number.longValue());
+            } else {
+                out.bulk(String.valueOf(value));
+            }
+        });
     }
 
     private static void write(Member member, int partitions, RespWriter out) {

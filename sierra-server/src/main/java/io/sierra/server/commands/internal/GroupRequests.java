@@ -1,16 +1,25 @@
 package io.sierra.server.commands.internal;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.sierra.protocol.command.SubscriptionOptions;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.Words;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
+import io.sierra.server.groups.internal.Rejection;
+import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.ReadFailures;
+import java.util.concurrent.TimeUnit;
 
 /** The checks and errors that the commands for consumer groups of partitions share. */
 public final class GroupRequests {
+    private static final long MAX_DELAY_MILLIS = TimeUnit.DAYS.toMillis(1);
+
     private GroupRequests() {}
 
     /** Consumes the name of a group. */
@@ -21,6 +30,50 @@ public final class GroupRequests {
             return name;
         } catch (IllegalArgumentException e) {
             throw Words.invalidArgument("invalid group name: " + e.getMessage());
+        }
+    }
+
+    /** Consumes {@code <reason> [DELAY <ms> | PARK]}. The result has no position yet. */
+    public static Rejection takeRejection(Words words) {
+        // An error about the length would replace the failure that the member wants to report.
+        String reason =
+                Excerpt.prefix(
+                        words.takeText("reason in UTF-8 after REJECT").getBytes(UTF_8),
+                        Rejection.MAX_REASON_BYTES);
+        long delay = Rejection.BACKOFF;
+        if (words.takeKeyword("PARK")) {
+            delay = Rejection.PARK;
+        } else if (words.takeKeyword("DELAY")) {
+            delay = words.takeNumber("milliseconds after DELAY");
+            if (delay > MAX_DELAY_MILLIS) {
+                throw Words.invalidArgument(
+                        "DELAY must be 0 to %d milliseconds, but got %d"
+                                .formatted(MAX_DELAY_MILLIS, delay));
+            }
+        }
+        if (words.isKeyword("PARK") || words.isKeyword("DELAY")) {
+            throw Words.invalidArgument("a REJECT takes either one DELAY or PARK");
+        }
+        return new Rejection(/* partitionId= */ 0, /* sequence= */ 0, reason, delay);
+    }
+
+    /**
+     * Returns how many elements the slow log may show, because a reason can quote personal data.
+     */
+    public static int elementsBeforeReason(Arguments request) {
+        int count = 1;
+        while (count < request.count() && !request.is(count - 1, "REJECT")) {
+            count++;
+        }
+        return count;
+    }
+
+    public static void requireAppendPermission(Client client, String group) {
+        User limits = client.access().limits();
+        StreamId stream = Groups.streamOf(group);
+        if (limits != null && !limits.mayAppendTo(stream)) {
+            throw new RefusedException(
+                    "NOPERM this command needs permission to append to the stream " + stream);
         }
     }
 

@@ -59,7 +59,7 @@ public final class InFlightTracker {
                 return generation == last.generation
                         && partitions.keySet().equals(last.partitions.keySet())
                         && partitions.keySet().stream()
-                                .allMatch(id -> filterOf(id).round() == last.filterOf(id).round());
+                                .allMatch(id -> filterOf(id).repeats(last.filterOf(id)));
             }
         }
 
@@ -110,6 +110,9 @@ public final class InFlightTracker {
             boolean isPaused,
             boolean isExtended) {}
 
+    /** An unacknowledged event, with the generation and the parking epoch in which it was sent. */
+    public record SentEvent(int partitionId, long sequence, long generation, long round) {}
+
     private static final class PartitionProgress {
         final int id;
 
@@ -158,6 +161,10 @@ public final class InFlightTracker {
     private long generation = NONE;
     private long instructions;
     private long nextCursor;
+
+    /** The first cursor of the current generation. */
+    private long generationCursor;
+
     private long moved;
     private long waitMillis;
     private long waitNanos;
@@ -247,6 +254,49 @@ public final class InFlightTracker {
         }
     }
 
+    /**
+     * Acknowledges the events before a cursor, and returns the event at the cursor. Returns null if
+     * that event's partition has been rewound, so that an acknowledgement cannot pass the event.
+     *
+     * @throws IllegalArgumentException if the event is already acknowledged, or was never sent
+     */
+    public synchronized @Nullable SentEvent acknowledgeBefore(long cursor) {
+        if (cursor < generationCursor) {
+            return null;
+        }
+        if (cursor < acknowledgedEnd() || cursor >= nextCursor) {
+            throw new IllegalArgumentException(
+                    "REJECT needs the cursor of an unacknowledged event, but cursor %d %s"
+                            .formatted(
+                                    cursor,
+                                    cursor < nextCursor
+                                            ? "is already acknowledged"
+                                            : "has not been sent"));
+        }
+        acknowledge(cursor - 1);
+        long event = unacknowledged.peekLong();
+        PartitionProgress partition = partitionOf(event);
+        return cursor < partition.firstCursor
+                ? null
+                : new SentEvent(
+                        partition.id, sequenceOf(event), generation, partition.redelivery.round());
+    }
+
+    /**
+     * Returns the last cursor at which a client may skip the stream of a rejected event. Later
+     * cursors can be redeliveries. Call only after {@link #acknowledgeBefore} for the same cursor.
+     */
+    public synchronized long lastSkippable(long cursor) {
+        if (cursor < generationCursor) {
+            return generationCursor - 1;
+        }
+        if (cursor != acknowledgedEnd() || unacknowledged.isEmpty()) {
+            return cursor; // another connection has acknowledged the event
+        }
+        long firstCursor = partitionOf(unacknowledged.peekLong()).firstCursor;
+        return (cursor < firstCursor ? firstCursor : nextCursor) - 1;
+    }
+
     private PartitionProgress partitionOf(long event) {
         return Objects.requireNonNull(partitions.get((int) (event >>> SEQUENCE_BITS)));
     }
@@ -302,6 +352,7 @@ public final class InFlightTracker {
             reading.clear();
             revoked.clear();
             generation = instruction.generation();
+            generationCursor = nextCursor;
         }
         revoked.keySet().removeIf(partition -> !assigned.containsKey(partition.id));
         hasChanged |= reading.keySet().removeIf(known -> !assigned.containsKey(known));
@@ -313,14 +364,20 @@ public final class InFlightTracker {
             if (redelivery.round() != partition.redelivery.round()) {
                 reading.remove(partitionId);
                 revoked.remove(partition);
-                partition.firstCursor = nextCursor;
             }
             if (!reading.containsKey(partitionId) && !revoked.containsKey(partition)) {
+                partition.firstCursor = nextCursor;
                 partition.redelivery = redelivery;
                 partition.next = entry.getValue();
                 partition.acknowledged = entry.getValue();
                 reading.put(partitionId, partition);
                 hasChanged = true;
+            } else if (!redelivery.repeats(
+                    partition.redelivery)) { // the member has rejected an event
+                partition.redelivery = redelivery;
+                hasChanged |=
+                        entry.getValue() > partition.next; // the rest of a reread is not needed
+                onRead(partition, entry.getValue());
             }
         }
         return hasChanged;

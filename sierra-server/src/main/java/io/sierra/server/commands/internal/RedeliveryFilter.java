@@ -38,6 +38,12 @@ public record RedeliveryFilter(
                 Receipt.parkingOf(share.aside()));
     }
 
+    /** Returns true if both filters are of one epoch, and withhold the same streams. */
+    boolean repeats(RedeliveryFilter other) {
+        return round == other.round
+                && Receipt.withheldIn(parking) == Receipt.withheldIn(other.parking);
+    }
+
     public boolean shouldDeliver(EventView event) {
         if (firstSequences.isEmpty()) {
             return event.partitionSequence() >= next;

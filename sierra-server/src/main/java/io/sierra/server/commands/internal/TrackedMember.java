@@ -19,13 +19,16 @@ import io.sierra.server.groups.GroupMember;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.groups.Unacknowledged;
 import io.sierra.server.resp.ErrorReplies;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventNames;
+import io.sierra.storage.read.EventView;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +43,8 @@ public abstract class TrackedMember implements GroupMember {
     private final Subscriptions subscriptions;
     private final SubscribePartitions command;
     private final Filter filter;
+
+    @Published private volatile Predicate<EventView> isHandled = _ -> false;
 
     // ---- State of the group thread
 
@@ -92,6 +97,11 @@ public abstract class TrackedMember implements GroupMember {
         };
     }
 
+    /** Returns true for an event that the group has already handled under another filter. */
+    public final boolean isHandled(EventView event) {
+        return isHandled.test(event);
+    }
+
     public final String groupName() {
         return groupName;
     }
@@ -134,7 +144,7 @@ public abstract class TrackedMember implements GroupMember {
         Map<Integer, RedeliveryFilter> filters = new HashMap<>();
         for (int partitionId : partitions.keySet()) {
             Share share = shares.get(partitionId);
-            if (share.aside().round() != 0) {
+            if (share.aside().round() != 0 || !share.aside().streams().isEmpty()) {
                 filters.put(partitionId, RedeliveryFilter.of(share));
             }
         }
@@ -147,6 +157,11 @@ public abstract class TrackedMember implements GroupMember {
             lastRevoke = null;
             send(instruction);
         }
+    }
+
+    @Override
+    public void setHandled(Predicate<EventView> isNowHandled) {
+        isHandled = isNowHandled;
     }
 
     @Override

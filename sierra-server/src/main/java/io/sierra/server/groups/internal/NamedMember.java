@@ -41,6 +41,11 @@ public interface NamedMember extends GroupMember {
      */
     @Nullable Acknowledgement acknowledgementFor(Group group, FilterOptions filter);
 
+    /** Returns the events that the joining request rejects. */
+    default List<Rejection> rejections() {
+        return List.of();
+    }
+
     /** Returns this member's progress; empty if the member is in another generation. */
     List<Receipt> receipts(long generation);
 

@@ -17,6 +17,11 @@ public record Receipt(int partitionId, long next, long parking) {
                 | digestOf(aside, /* isReturning= */ true);
     }
 
+    /** Returns the part of a {@link #parkingOf} result that describes the withheld streams. */
+    public static long withheldIn(long parking) {
+        return parking >> Integer.SIZE;
+    }
+
     private static long digestOf(SetAside aside, boolean isReturning) {
         return aside.streams().stream()
                 .filter(stream -> (stream.state() == AsideStream.State.RETURNING) == isReturning)
@@ -29,7 +34,7 @@ public record Receipt(int partitionId, long next, long parking) {
 
     /** Returns true if the streams that the consumer skipped are still withheld. */
     public boolean skipsOnlyWithheld(SetAside aside) {
-        long skipped = parking >> Integer.SIZE;
+        long skipped = withheldIn(parking);
         return skipped == 0 || skipped == digestOf(aside, /* isReturning= */ false);
     }
 

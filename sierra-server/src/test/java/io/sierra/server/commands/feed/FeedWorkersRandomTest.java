@@ -20,23 +20,36 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs slow, crashing and redeployed workers that poll random nodes of five. */
+/**
+ * Runs slow, crashing and rejecting workers that poll random nodes of five, while releases with
+ * other filters are deployed and rolled back, and parked streams are deleted.
+ */
 @Timeout(value = 300, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
 final class FeedWorkersRandomTest {
     private static final int NODES = 5;
-    private static final int EVENTS = 90;
+    private static final int EVENTS = 120;
+    private static final int NEW_RELEASE = 2;
     private static final int STREAMS = 30;
+    private static final int PAGES_PER_RELEASE = 5;
     private static final int MAX_PAGES_WITHOUT_PROGRESS = 40;
 
     private final List<FeedClient> nodes = new ArrayList<>();
 
-    private record Event(String stream, long version) {}
+    /** Only releases from {@link #NEW_RELEASE} on select the events named {@code New}. */
+    private record Event(String stream, long version) {
+        boolean isNew() {
+            return version % 3 == 2;
+        }
+    }
 
     private static final class Worker {
         final String name;
         final int release;
         String token = "";
+
+        /** The rejections to send with the token. */
+        String rejections = "";
 
         /** True while the worker takes so long for its page that it times out. */
         boolean isSlow;
@@ -73,13 +86,21 @@ final class FeedWorkersRandomTest {
         private final Set<Event> handled = new HashSet<>();
         private final Set<Event> parked = new HashSet<>();
         private final Set<String> members = new HashSet<>();
+        private long filterVersion;
+        private final Set<Event> deleted = new HashSet<>();
+
+        private final Event doomed;
         private final Event poison;
         private int pagesWithoutProgress;
+        private int release;
+        private int pages;
 
         Scenario(long seed) {
             random = new Random(seed);
             group = "seed" + seed + "-";
-            poison = new Event(group + random.nextInt(STREAMS), 1);
+            int stream = random.nextInt(STREAMS);
+            poison = new Event(group + stream, 1);
+            doomed = new Event(group + (stream + 1) % STREAMS, 0);
         }
 
         private RespReply call(Object... words) throws IOException {
@@ -95,22 +116,37 @@ final class FeedWorkersRandomTest {
         void run() throws Exception {
             for (int i = 0; i < EVENTS; i++) {
                 Event event = new Event(group + i % STREAMS, i / STREAMS);
-                nodes.getFirst().append(event.stream(), "E");
+                nodes.getFirst().append(event.stream(), event.isNew() ? "New" : "E");
                 open.add(event);
             }
             while (call("EGROUP", group, "MAXDELIVERIES", 3, "BACKOFF", 5).isError()) {
                 Thread.sleep(20);
             }
-            Worker[] workers = {new Worker(0, 1), new Worker(1, 1), new Worker(2, 1)};
+            Worker[] workers = {new Worker(0, 2), new Worker(1, 2), new Worker(2, 2)};
+            int[] releases = {2, 3, 1, 3, 1, 2, 4};
+            int stage = 0;
+
             while (!open.isEmpty()) {
                 int index = random.nextInt(workers.length);
-                int release = 1 + 3 * (EVENTS - open.size()) / EVENTS;
-                if (workers[index].release < release && random.nextBoolean()) {
+                // A stage ends after some pages of its own release.
+                if (stage < releases.length - 1 && pages >= PAGES_PER_RELEASE) {
+                    stage++;
+                    pages = 0;
+                }
+                release = releases[stage];
+                if (workers[index].release != release && random.nextBoolean()) {
                     workers[index] = new Worker(index, release);
                 }
                 step(workers[index]);
                 observe();
-                if (open.removeIf(event -> handled.contains(event) || isParked(event))) {
+                deleteDoomedStream();
+                // A change of the filter can unpark a stream, so only the last release decides.
+                boolean isLast = stage == releases.length - 1 && filterVersion == release;
+                if (open.removeIf(
+                        event ->
+                                handled.contains(event)
+                                        || deleted.contains(event)
+                                        || (isLast && isParked(event)))) {
                     pagesWithoutProgress = 0;
                 }
                 assertThat(pagesWithoutProgress)
@@ -118,13 +154,29 @@ final class FeedWorkersRandomTest {
                         .isLessThan(MAX_PAGES_WITHOUT_PROGRESS);
             }
             assertThat(isParked(poison)).as(group).isTrue();
+            assertThat(deleted).as(group).contains(doomed);
             assertThat(handled).as(group).hasSizeGreaterThan(EVENTS / 2);
+        }
+
+        /**
+         * Deletes a stream once it is parked. The next generation of the stream must be handled.
+         */
+        private void deleteDoomedStream() throws IOException {
+            if (deleted.isEmpty() && parked.contains(doomed)) {
+                nodes.getFirst().run("ETRIM", doomed.stream(), "ALL");
+                nodes.getFirst().append(doomed.stream(), "E");
+                open.stream()
+                        .filter(event -> event.stream().equals(doomed.stream()))
+                        .forEach(deleted::add);
+                open.add(new Event(doomed.stream(), EVENTS / STREAMS));
+            }
         }
 
         private boolean isParked(Event event) {
             return parked.stream()
                     .anyMatch(first ->
-                            first.stream().equals(event.stream())
+                            !first.equals(doomed)
+                                    && first.stream().equals(event.stream())
                                     && first.version() <= event.version());
         }
 
@@ -135,12 +187,14 @@ final class FeedWorkersRandomTest {
             }
             worker.isSlow = false;
             String command =
-                    "EFEED GROUP %s %s ACK %s STREAMPREFIX %s NAMES 2 E R%d FILTERVERSION %d COUNT 4 BLOCK 30 FORMAT JSON"
+                    "EFEED GROUP %s %s ACK %s%s STREAMPREFIX %s NAMES 3 E %s R%d FILTERVERSION %d COUNT 4 BLOCK 30 FORMAT JSON"
                             .formatted(
                                     group,
                                     worker.name,
                                     worker.token,
+                                    worker.rejections,
                                     group,
+                                    worker.release < NEW_RELEASE ? "Old" : "New",
                                     worker.release,
                                     worker.release);
             RespReply reply = call((Object[]) command.split(" ", -1));
@@ -151,27 +205,57 @@ final class FeedWorkersRandomTest {
 
         private void handle(Worker worker, Page page) throws IOException {
             pagesWithoutProgress += page.events().isEmpty() ? 0 : 1;
+            pages += worker.release == release ? 1 : 0;
+            Set<String> rejected = new HashSet<>();
+            StringBuilder rejections = new StringBuilder();
             for (JsonNode json : page.events()) {
                 Event event =
                         new Event(
                                 json.get("stream_id").asText(),
                                 json.get("stream_version").asLong());
+                if (rejected.contains(event.stream())) {
+                    continue;
+                }
                 if (event.equals(poison) || random.nextInt(25) == 0) {
-                    worker.token =
-                            random.nextBoolean() ? "" : worker.token; // a crash, or an exception
+                    if (random.nextBoolean()) { // a crash instead of an exception
+                        worker.token = "";
+                        worker.rejections = "";
+                    }
                     return;
                 }
-                if (event.version() > 0) {
-                    assertThat(handled)
-                            .as(group)
-                            .contains(new Event(event.stream(), event.version() - 1));
+                if (event.equals(doomed) || random.nextInt(6) == 0) {
+                    rejected.add(event.stream());
+                    String choice =
+                            event.equals(doomed)
+                                    ? " PARK"
+                                    : random.nextBoolean() ? "" : " DELAY " + random.nextInt(200);
+                    rejections.append(
+                            " REJECT %s %s failed%s"
+                                    .formatted(
+                                            json.get("partition_id"),
+                                            json.get("partition_sequence"),
+                                            choice));
+                } else {
+                    requirePredecessors(event, worker);
+                    handled.add(event);
                 }
-                handled.add(event);
             }
+            worker.rejections = rejections.toString();
             worker.token = page.token();
             worker.isSlow = !page.events().isEmpty() && random.nextInt(5) == 0;
             if (worker.isSlow && random.nextBoolean()) {
                 call("EGROUP", group, "EXTEND", worker.name, 900);
+            }
+        }
+
+        /** Checks the stream order among the events that the worker's release selects. */
+        private void requirePredecessors(Event event, Worker worker) {
+            for (long version = 0; version < event.version(); version++) {
+                Event earlier = new Event(event.stream(), version);
+                if (!deleted.contains(earlier)
+                        && (!earlier.isNew() || worker.release >= NEW_RELEASE)) {
+                    assertThat(handled).as("%s before %s", earlier, event).contains(earlier);
+                }
             }
         }
 
@@ -180,15 +264,19 @@ final class FeedWorkersRandomTest {
             for (RespReply entry : groups.isError() ? List.<RespReply>of() : groups.elements()) {
                 if (entry.get("group").text().equals(group)) {
                     members.clear();
+                    parked.clear();
+                    filterVersion = entry.get("filter").get("version").number();
                     entry.get("members")
                             .elements()
                             .forEach(each -> members.add(each.get("name").text()));
                     if (entry.map().containsKey("set_aside")) {
                         for (RespReply each : entry.get("set_aside").elements()) {
-                            parked.add(
-                                    new Event(
-                                            each.get("stream_id").text(),
-                                            each.get("stream_version").number()));
+                            if (!each.map().containsKey("next_attempt")) {
+                                parked.add(
+                                        new Event(
+                                                each.get("stream_id").text(),
+                                                each.get("stream_version").number()));
+                            }
                         }
                     }
                 }

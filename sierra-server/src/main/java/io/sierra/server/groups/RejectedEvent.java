@@ -1,0 +1,44 @@
+package io.sierra.server.groups;
+
+import static io.sierra.storage.read.internal.EventViews.streamIdOf;
+
+import io.sierra.cluster.Node;
+import io.sierra.server.groups.internal.Rejection;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.FirstEvent;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A rejection, with what the group needs from its event.
+ *
+ * @param event null if the event has been deleted since its delivery
+ */
+record RejectedEvent(
+        Rejection request, Unacknowledged.@Nullable Event event, String encryptedReason) {
+    /** Reads the event. May block. */
+    static RejectedEvent read(Rejection request, Node node) throws GroupException, IOException {
+        int id = request.partitionId();
+        long sequence = request.sequence();
+        EventReader reader = node.reader();
+        if (sequence >= reader.watermark(id)) {
+            GroupStateStream.awaitLatest(node, id);
+        }
+        return FirstEvent.inPartition(
+                        reader,
+                        id,
+                        ScanRange.ascending(sequence, sequence),
+                        reader.watermark(id),
+                        event ->
+                                new RejectedEvent(
+                                        request,
+                                        new Unacknowledged.Event(
+                                                id,
+                                                sequence,
+                                                streamIdOf(event).toString(),
+                                                event.streamVersion()),
+                                        ReasonCipher.encrypt(request.reason(), event)))
+                .orElse(new RejectedEvent(request, /* event= */ null, ""));
+    }
+}

@@ -1,0 +1,46 @@
+package io.sierra.server.groups.internal;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What an operator needs to know about a group beyond its checkpoints and members.
+ *
+ * @param rolledBackFrom the filter version that an older filter has replaced; 0 for none
+ */
+public record GroupReport(
+        FilterOptions filter, long rolledBackFrom, List<Failed> parked, List<Failed> pauses) {
+    /** Why a stream is parked, or why a member is paused. */
+    public enum Cause {
+        UNACKNOWLEDGED,
+        REJECTED,
+        PARKED_LIMIT
+    }
+
+    /**
+     * A failed event. Details that cannot be read at present are null.
+     *
+     * @param deliveries 0 if unknown
+     * @param parkedMillis 0 for a pause
+     * @param nextAttemptMillis 0 if the event waits for an operator
+     * @param member the name of the paused member
+     */
+    public record Failed(
+            int partitionId,
+            Cause cause,
+            int deliveries,
+            long parkedMillis,
+            long nextAttemptMillis,
+            @Nullable String member,
+            @Nullable String stream,
+            long version,
+            @Nullable Contents contents) {}
+
+    /** The details that are read from the event. {@code reason} is null once it is erased. */
+    public record Contents(
+            String stream,
+            long version,
+            String name,
+            String partitionKey,
+            @Nullable String reason) {}
+}

@@ -1,0 +1,332 @@
+package io.sierra.server.commands.feed;
+
+import static io.sierra.server.commands.feed.GroupConsumer.appendStreams;
+import static io.sierra.server.commands.feed.GroupConsumer.awaitMembers;
+import static io.sierra.server.commands.feed.GroupConsumer.group;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.sierra.server.commands.feed.FeedClient.Page;
+import io.sierra.server.groups.SetAside;
+import io.sierra.server.testing.RealServer;
+import io.sierra.server.testing.RespReply;
+import io.sierra.storage.StoreOptions;
+import io.sierra.testing.IntegrationTest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Timeout.ThreadMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests rejected events, deleted parked events and filter rollbacks against a single node. */
+@Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
+@IntegrationTest
+final class GroupRejectionTest {
+    private static final int HOUR = 3_600_000;
+
+    private final GroupConsumer a = new GroupConsumer("a");
+    private @TempDir Path directory;
+    private RealServer server;
+    private FeedClient client;
+
+    @BeforeEach
+    void start() throws IOException {
+        StoreOptions store =
+                StoreOptions.defaults().withPartitioning(1, 1).withSegmentSizeBytes(1 << 20);
+        server = RealServer.with(store, directory, _ -> {});
+        client = new FeedClient(server.connect());
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        client.close();
+        server.close();
+    }
+
+    /** Appends an event for each name, to the stream that is the name's first letter. */
+    private void append(String... names) throws IOException {
+        for (String name : names) {
+            client.run("EAPPEND", name.substring(0, 1), name, "payload of " + name);
+        }
+    }
+
+    private static Object[] reject(JsonNode event, Object... words) {
+        return Stream.concat(
+                        Stream.of(
+                                "REJECT",
+                                event.get("partition_id"),
+                                event.get("partition_sequence")),
+                        Stream.of(words))
+                .toArray();
+    }
+
+    private Page next(Object... options) throws IOException {
+        return a.poll(
+                client, Stream.concat(Stream.of(options), Stream.of("BLOCK", 30_000)).toArray());
+    }
+
+    private List<RespReply> listed(String field) throws IOException {
+        RespReply group = group(client);
+        return group.map().containsKey(field) ? group.get(field).elements() : List.of();
+    }
+
+    private static String textOf(RespReply reply) {
+        return new String(reply.text().getBytes(StandardCharsets.ISO_8859_1), UTF_8);
+    }
+
+    @Test
+    void rejection_delaysOnlyItsStream_survivesARestart_andKeepsTheOrder() throws IOException {
+        append("x0", "客0", "x1", "客1");
+        Page page = a.poll(client);
+        append("客2", "x2");
+
+        assertThat(
+                        a.poll(client, reject(page.events().get(1), "größe fehlt", "DELAY", HOUR))
+                                .names())
+                .containsExactly("x2");
+        a.poll(client);
+        stop();
+        start();
+
+        RespReply parked = listed("set_aside").getFirst();
+        assertThat(textOf(parked.get("event_name"))).isEqualTo("客0");
+        assertThat(textOf(parked.get("reason"))).isEqualTo("größe fehlt");
+        assertThat(parked.get("deliveries").number()).isEqualTo(1);
+        assertThat(parked.get("next_attempt").number() - parked.get("time").number())
+                .isEqualTo(HOUR);
+        assertThat(a.drain(client)).isEmpty();
+        assertThat(client.run("EGROUP", "g", "RETRY").number()).isEqualTo(1);
+        assertThat(next().names()).containsExactly("客0", "客1", "客2");
+        assertThat(a.drain(client)).isEmpty();
+    }
+
+    @Test
+    void deliveryLimit_parksOnlyWithoutAChoice_andARepeatedPollCountsOnce() throws IOException {
+        client.run("EGROUP", "g", "MAXDELIVERIES", 2, "BACKOFF", 0);
+        append("x0", "x1");
+        JsonNode event = a.poll(client).events().getFirst();
+        for (int i = 0; i < 2; i++) {
+            assertThat(next(reject(event, "down", "DELAY", 0)).names()).containsExactly("x0", "x1");
+        }
+
+        String token = a.token;
+        a.poll(client, reject(event, "bad"));
+        a.token = token; // the reply was lost
+        assertThat(a.poll(client, reject(event, "bad")).events()).isEmpty();
+
+        RespReply parked = listed("set_aside").getFirst();
+        assertThat(parked.get("deliveries").number()).isEqualTo(3);
+        assertThat(parked.map()).doesNotContainKey("next_attempt");
+        client.run("EGROUP", "g", "SKIP", "x");
+        assertThat(next().names()).containsExactly("x1");
+    }
+
+    @Test
+    void outage_thatExceedsTheLimitOfParkedStreams_needsNoOperator() throws IOException {
+        client.run("EGROUP", "g", "MAXDELIVERIES", 2, "BACKOFF", 0);
+        Set<String> open = new HashSet<>(appendStreams(client, "early", 3));
+        Page page = next();
+        page = next(rejectAll(page));
+        while (!page.events().isEmpty() || listed("set_aside").size() < 3) {
+            page = a.poll(client, rejectAll(page)); // until the delivery limit parks all three
+        }
+        open.addAll(appendStreams(client, "late", SetAside.MAX_STREAMS + 10));
+        for (int i = 0; i < 4; i++) {
+            page = next(rejectAll(page));
+            assertThat(listed("set_aside")).hasSizeLessThanOrEqualTo(SetAside.MAX_STREAMS);
+        }
+
+        page.streams().forEach(open::remove);
+        while (!open.isEmpty()) {
+            next().streams().forEach(open::remove);
+        }
+    }
+
+    private static Object[] rejectAll(Page page) {
+        return page.events().stream().flatMap(event -> Stream.of(reject(event, "down"))).toArray();
+    }
+
+    @Test
+    void pauses_nameTheirStreamCauseAndEnd() throws Exception {
+        client.run("EGROUP", "g", "MAXDELIVERIES", 5, "BACKOFF", HOUR);
+        appendStreams(client, "s", SetAside.MAX_STREAMS + 1);
+        assertThat(a.poll(client, rejectAll(a.poll(client))).events()).isEmpty();
+        assertPause("s100", "parked_limit");
+
+        client.run("EGROUP", "g", "FROM", 0);
+        a.poll(client, "LEAVE");
+        awaitMembers(client);
+        next("COUNT", 1);
+        a.token = "";
+        a.poll(client);
+        assertPause("s0", "unacknowledged");
+    }
+
+    private void assertPause(String stream, String cause) throws IOException {
+        RespReply pause = listed("pauses").getFirst();
+        assertThat(Stream.of("member", "stream_id", "cause").map(key -> pause.get(key).text()))
+                .containsExactly("a", stream, cause);
+        assertThat(pause.get("next_attempt").number()).isGreaterThan(System.currentTimeMillis());
+    }
+
+    @Test
+    void reason_isTruncated_isStoredOnlyEncrypted_andIsErasedWithItsEvent() throws IOException {
+        client.run("CONFIG", "SET", "slowlog-log-slower-than", 0);
+        append("x0");
+        a.poll(
+                client,
+                reject(
+                        a.poll(client).events().getFirst(),
+                        "ann@example.org " + "ö".repeat(200),
+                        "PARK"));
+
+        assertThat(textOf(listed("set_aside").getFirst().get("reason")))
+                .isEqualTo("ann@example.org " + "ö".repeat(120));
+        assertThat(client.run("ESCAN", "$group-g", "-", "+").toString())
+                .contains("rejections")
+                .doesNotContain("ann@");
+        assertThat(client.run("SLOWLOG", "GET", 100).toString())
+                .contains("REJECT")
+                .doesNotContain("ann@");
+        client.run("EERASE", "x", "-", "+");
+        assertThat(listed("set_aside").getFirst().map()).doesNotContainKey("reason");
+    }
+
+    @Test
+    void deletingTheParkedEvent_endsTheParking() throws IOException {
+        append("x0", "x1");
+        a.poll(client, reject(a.poll(client).events().getFirst(), "bad", "PARK"));
+
+        client.run("ETRIM", "x", "KEEP", 1);
+
+        assertThat(listed("set_aside")).isEmpty();
+        Page page = next();
+        while (!page.names().contains("x1")) {
+            page = next(); // the tombstone comes first
+        }
+    }
+
+    @Test
+    void rejectionOfADeletedEvent_doesNotAcknowledgeTheRestOfItsStream() throws IOException {
+        append("x0", "x1");
+        JsonNode event = a.poll(client).events().getFirst();
+        client.run("ETRIM", "x", "KEEP", 1);
+
+        assertThat(a.poll(client, reject(event, "bad", "PARK")).names()).contains("x1");
+    }
+
+    @Test
+    void invalidRejections_acknowledgeNothing() throws IOException {
+        append("y0", "x0");
+        assertThat(client.error(a.command("REJECT", 0, 1, "r")))
+                .contains("REJECT needs GROUP, and ACK");
+        JsonNode event = a.poll(client, "STREAMPREFIX", "x").events().getFirst();
+
+        Map.of(
+                        List.of("REJECT", 0, 99, "r"), "names no event of the page",
+                        List.of("REJECT", 7, 1, "r"), "names no event of the page",
+                        List.of("REJECT", 0, 0, "of another prefix"), "names no event of the page",
+                        List.of("REJECT", "x", 0, "r"), "expected partition_id",
+                        List.of(reject(event, "r", "DELAY", 86_400_001)),
+                                "DELAY must be 0 to 86400000",
+                        List.of(reject(event, "r", "DELAY", 1, "PARK")), "either one DELAY or PARK",
+                        List.of(reject(event, "r", "DELEY", 1)), "did you mean DELAY?")
+                .forEach((words, error) -> assertThat(errorOf(words)).contains(error));
+        a.token = "";
+        assertThat(a.poll(client, "STREAMPREFIX", "x").names()).containsExactly("x0");
+    }
+
+    private String errorOf(List<?> words) {
+        try {
+            return client.error(
+                    a.command(
+                            Stream.concat(Stream.of("STREAMPREFIX", "x"), words.stream())
+                                    .toArray()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Test
+    void subscriber_rejectsOneEvent_andReceivesNoOtherEventTwice() throws IOException {
+        append("x0", "y0", "x1", "y1");
+        try (FeedClient member = new FeedClient(server.connect())) {
+            String id = member.run("EPSUB", "*", "FROM", 0, "WITH", "GROUP", "g").text();
+            assertThat(pushed(member, 4)).containsExactly("x0", "y0", "x1", "y1");
+
+            assertThat(client.run("EACK", id, 1, "REJECT", "bad", "PARK").number()).isEqualTo(3);
+            assertThat(client.error("EACK", id, 1, "REJECT", "bad"))
+                    .contains("is already acknowledged");
+            assertThat(client.error("EACK", id, 9, "REJECT", "bad")).contains("has not been sent");
+            append("y2", "x2");
+            assertThat(pushed(member, 1)).containsExactly("x2");
+            client.run("EGROUP", "g", "RETRY");
+            client.run("EACK", id, 4);
+            assertThat(pushed(member, 3)).containsExactly("y0", "y1", "y2");
+
+            assertThat(client.run("EACK", id, 6, "REJECT", "later", "DELAY", 0).number())
+                    .isEqualTo(7);
+            client.run("EACK", id, 7);
+            assertThat(pushed(member, 2)).containsExactly("y1", "y2");
+        }
+    }
+
+    private static List<String> pushed(FeedClient member, int count) throws IOException {
+        List<String> names = new ArrayList<>();
+        while (names.size() < count) {
+            List<RespReply> push = member.receive().elements();
+            if (push.getFirst().text().equals("message")) {
+                names.add(push.get(3).get("event_name").text());
+            }
+        }
+        return names;
+    }
+
+    @Test
+    void rollback_keepsTheEventsOfTheNewerFilter_andRepeatsNoOthers() throws Exception {
+        Object[] older = {"NAMES", 1, "Placed"};
+        Object[] newer = {"NAMES", 2, "Placed", "Paid", "FILTERVERSION", 1};
+        client.append("s", "Placed");
+        assertThat(runRelease(newer)).containsExactly("Placed");
+
+        for (int i = 0; i < 2; i++) {
+            client.append("s", "Paid", "Placed", "Paid");
+            assertThat(runRelease(older)).containsExactly("Placed");
+            assertThat(group(client).get("filter").get("rolled_back_from").number()).isEqualTo(1);
+            stop();
+            start();
+            client.append("s", "Placed");
+            assertThat(runRelease(newer)).containsExactly("Paid", "Paid", "Placed");
+        }
+        assertThat(group(client).get("filter").map()).doesNotContainKey("rolled_back_from");
+    }
+
+    private List<String> runRelease(Object[] filter) throws Exception {
+        List<String> names = a.poll(client, filter).names();
+        a.poll(client, Stream.concat(Stream.of(filter), Stream.of("LEAVE")).toArray());
+        awaitMembers(client);
+        return names;
+    }
+
+    @Test
+    void filteredOutEvents_leaveTheLagOfAnIdleGroup() throws IOException {
+        a.poll(client, "NAMES", 1, "Wanted");
+        append("x0", "x1");
+
+        while (group(client).get("lag").number() > 0) {
+            a.poll(client, "NAMES", 1, "Wanted", "BLOCK", 200);
+        }
+    }
+}
