@@ -22,7 +22,7 @@ final class ConsoleActionsTest {
     private static final String STREAM = "<i>客户";
     private static final String GROUP = "<b>größe";
     private static final String STREAM_GROUPS = "[aria-label='Consumer groups (XREADGROUP)']";
-    private static final String PARTITION_GROUPS = "[aria-label='Consumer groups (EPSUB)']";
+    private static final String PARTITION_GROUPS = "[aria-label='Consumer groups (EFEED, EPSUB)']";
 
     private static HeadlessBrowser browser;
 

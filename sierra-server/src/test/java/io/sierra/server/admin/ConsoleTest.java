@@ -728,7 +728,7 @@ final class ConsoleTest {
                             .text(List.of("all"));
         }
         browser.open(server.page() + "#/health");
-        browser.await(".tiles", "Last backup\nnone recorded");
+        browser.await(".notes", "The store has no backup.");
 
         browser.evaluate(
                 """

@@ -188,7 +188,7 @@ final class MaintenanceStatusTest {
         try (HeadlessBrowser browser = new HeadlessBrowser()) {
             browser.open(server.page() + "#/consumers");
             browser.await("[aria-label='Parked streams']", "<i>客户");
-            assertThat(browser.textOf("[aria-label='Consumer groups (EPSUB)']"))
+            assertThat(browser.textOf("[aria-label='Consumer groups (EFEED, EPSUB)']"))
                     .contains("1 stream parked.");
             browser.click("[aria-label='Parked streams'] button");
             RealCluster.await("it is given out", () -> metrics().contains(metric + "0.0"));

@@ -33,6 +33,17 @@ public final class HeadlessBrowser implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int MILLIS_BETWEEN_LOOKS = 20;
 
+    /** A function that returns "x,y" of a point at which the mouse hits an element, or "". */
+    private static final String FIND_POINT =
+            """
+            (target => {
+                target.scrollIntoView({block: 'nearest', inline: 'nearest'});
+                const points = [...target.getClientRects()].flatMap(box => [0.5, 0.9].map(
+                        share => [box.left + share * box.width, box.top + box.height / 2]));
+                return points.find(point => target.contains(document.elementFromPoint(...point)))?.join() ?? '';
+            })
+            """;
+
     private final Path profile;
     private final Process process;
     private final HttpClient http = HttpClient.newHttpClient();
@@ -193,9 +204,28 @@ public final class HeadlessBrowser implements AutoCloseable {
         call(session, "Input.insertText", parameters().put("text", text));
     }
 
-    /** Clicks an element, even if it is outside the viewport. */
+    /** Scrolls to an element and clicks it with the mouse. Fails if a user could not reach it. */
     public void click(String selector) {
-        evaluate("document.querySelector(%s).click()".formatted(quoted(selector)));
+        String point = evaluate(FIND_POINT + "(document.querySelector(" + quoted(selector) + "))");
+        if (point.isEmpty()) {
+            throw new AssertionError(
+                    selector
+                            + " is outside the window or covered: "
+                            + evaluate(
+                                    "document.querySelector(%s).outerHTML"
+                                            .formatted(quoted(selector))));
+        }
+        for (String type : List.of("mousePressed", "mouseReleased")) {
+            call(
+                    session,
+                    "Input.dispatchMouseEvent",
+                    parameters()
+                            .put("type", type)
+                            .put("x", Double.parseDouble(point.substring(0, point.indexOf(','))))
+                            .put("y", Double.parseDouble(point.substring(point.indexOf(',') + 1)))
+                            .put("button", "left")
+                            .put("clickCount", 1));
+        }
     }
 
     /** Clicks on an element that loads a page, and waits for that page. */

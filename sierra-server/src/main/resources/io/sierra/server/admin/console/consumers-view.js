@@ -1,5 +1,6 @@
 import {element, emptiness, failure} from './dom.js';
 import {partitionGroupActions} from './group-actions.js';
+import {named} from './question.js';
 import {Repetition} from './repetition.js';
 import {text} from './resp.js';
 import {SetAside} from './set-aside.js';
@@ -20,7 +21,10 @@ export class ConsumersView {
     #said = element('p', {class: 'said', role: 'status'});
     #nobody = emptiness('No other clients are connected', element('p', {}, 'Connected clients and their subscriptions appear here.'));
     #subscriptions = new Table('Subscriptions', ['Client', ['Lag'], 'Window', 'Subscribed to', 'Largest lag', ['Sent']]);
-    #groups = new Table('Consumer groups (EPSUB)', ['Group', ['Lag'], 'Members', 'State', 'Actions']);
+    #groups = new Table('Consumer groups (EFEED, EPSUB)', ['Group', 'Filter', ['Lag'], 'Members', 'State', 'Actions'], {stacks: true});
+    /** The group that the address names, or null to show all groups. */
+    #chosen = null;
+    #choice = element('p', {});
     #clients = new Table('Clients',
         ['Client', 'User', ['Subscriptions'], 'Last command', 'Idle for', 'Connected for', 'Library']);
 
@@ -29,14 +33,18 @@ export class ConsumersView {
         this.#setAside = new SetAside(session);
         this.#workers = new Workers(session);
         this.element = element('section', {class: 'page', 'aria-labelledby': 'consumers-title'},
-            element('h1', {id: 'consumers-title'}, 'Consumers'), this.#said,
+            element('h1', {id: 'consumers-title'}, 'Consumers'), this.#said, this.#choice,
             this.#groups.element, this.#setAside.element, this.#workers.element,
             this.#subscriptions.element, this.#clients.element, this.#nobody);
         this.#nobody.hidden = true;
     }
 
-    update() {
+    update(place) {
         document.title = 'Consumers · SierraDB';
+        this.#chosen = place.options.get('group');
+        this.#choice.replaceChildren(...this.#chosen === null ? []
+            : ['Showing the group ', named(this.#chosen), '. ', element('a', {href: '#/consumers'}, 'Show all')]);
+        this.#repetition.stop();
         this.#repetition.start();
     }
 
@@ -46,8 +54,9 @@ export class ConsumersView {
 
     async #look() {
         try {
-            const [groups, subscriptions, clients] = await Promise.all([this.#session.call('ESUBS', 'GROUPS'),
+            const [all, subscriptions, clients] = await Promise.all([this.#session.call('ESUBS', 'GROUPS'),
                 this.#session.call('ESUBS', 'POSITIONS', 3), this.#session.call('CLIENT', 'LIST')]);
+            const groups = all.filter(({group}) => this.#chosen === null || text(group) === this.#chosen);
             const actions = groups.length > 0 && await partitionGroupActions(this.#session, () => this.#look());
             this.#groups.show(groups.map((group) => [...groupRow(group), actions(text(group.group))]));
             this.#setAside.show(groups);
@@ -90,9 +99,15 @@ function polling({idle_ms: idle, group}) {
 
 function groupRow(group) {
     const troubles = troublesOf(group);
-    return [text(group.group), count(group.lag),
+    return [text(group.group), filterOf(group.filter), count(group.lag),
         group.members.map((one) => `${text(one.name) || 'unnamed'}: ${counted(one.partitions, 'partition')}`).join(', ') || 'none',
         troubles.length > 0 ? element('strong', {class: 'warning'}, troubles.join(' ')) : 'ok'];
+}
+
+function filterOf({names, stream_prefix: prefix, erasures, version, rolled_back_from: newer}) {
+    const details = [text(prefix) && `streams ${text(prefix)}*`, erasures && 'with erasures', version > 0 && `version ${version}`,
+        newer && `rolled back from version ${newer}`];
+    return [element('bdi', {}, names.map(text).join(', ') || 'all events'), element('small', {}, details.filter(Boolean).join(', '))];
 }
 
 function clientRow(client) {

@@ -1,9 +1,11 @@
+import {summarizeDeadlines} from './deadline-summary.js';
 import {calmly, element, emptiness, failure, field} from './dom.js';
+import {fieldsOf} from './info.js';
 import {address, changed, slip} from './place.js';
 import {Repetition} from './repetition.js';
 import {text} from './resp.js';
 import {Table} from './table.js';
-import {time} from './text.js';
+import {counted, time} from './text.js';
 
 const REFRESH_MILLIS = 5000;
 const PAGE_SIZE = 100;
@@ -16,6 +18,7 @@ export class DeadlinesView {
     #repetition = new Repetition(() => this.#load(), REFRESH_MILLIS);
     #prefix = element('input', {name: 'prefix', type: 'search', input: calmly(() => this.#search())});
     #problem = element('div', {});
+    #count = element('p', {class: 'said', role: 'status'});
     #none = emptiness('No pending deadlines', element('p', {}, 'Applications set deadlines with ELATER.'));
     #table = new Table('Pending deadlines', ['Stream', 'Due', 'Event', 'Payload']);
     #next = element('a', {class: 'next', hidden: true}, 'Next page');
@@ -24,7 +27,7 @@ export class DeadlinesView {
         this.#session = session;
         this.#none.hidden = true;
         this.element = element('section', {class: 'page', 'aria-labelledby': 'deadlines-title'},
-            element('h1', {id: 'deadlines-title'}, 'Deadlines'), field('Stream prefix', this.#prefix),
+            element('h1', {id: 'deadlines-title'}, 'Deadlines'), this.#count, field('Stream prefix', this.#prefix),
             this.#problem, this.#none, this.#table.element, this.#next);
     }
 
@@ -46,6 +49,13 @@ export class DeadlinesView {
         }
     }
 
+    async #total(prefix) {
+        const {pending, hasMore} = await summarizeDeadlines(this.#session, prefix);
+        const fields = hasMore && prefix === '' && await this.#session.call('INFO', 'persistence', 'cluster').then(fieldsOf, () => null);
+        return fields && !fields.has('cluster_this_node') ? counted(Math.max(pending, Number(fields.get('deadlines_pending'))), 'pending deadline')
+            : `${hasMore ? 'More than ' : ''}${counted(pending, 'pending deadline')}`;
+    }
+
     async #load() {
         const place = this.#place;
         const after = place.options.get('after');
@@ -60,6 +70,10 @@ export class DeadlinesView {
             this.#table.show(page.deadlines.map(cellsOf));
             this.#next.hidden = !page.has_more;
             this.#next.href = changed(place, {after: page.has_more ? text(page.deadlines.at(-1).stream_id) : null});
+            const total = await this.#total(place.options.get('prefix') ?? '');
+            if (place === this.#place) {
+                this.#count.textContent = total;
+            }
         } catch (problem) {
             this.#problem.replaceChildren(failure(problem, () => this.#load()));
         }

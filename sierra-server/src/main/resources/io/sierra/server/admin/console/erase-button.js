@@ -38,11 +38,9 @@ export class EraseButton {
     async #ask() {
         const {stream, key} = this.#range;
         const life = this.#range.last === undefined ? await this.#session.call('ESLIFE', stream, ...ofKey(key)) : null;
-        const {first = life.first_version, last = life.last_version} = this.#range;
-        if (first === null) {
-            throw new Error('The stream has no events.');
-        }
-        const events = counted(Number(last) - first + 1, 'event');
+        const hasEvents = life?.first_version !== null;
+        const {first = life.first_version ?? 0, last = life.last_version ?? 0} = this.#range;
+        const events = hasEvents ? counted(Number(last) - first + 1, 'event') : 'deadlines';
         const typed = element('input', {autocomplete: 'off', spellcheck: 'false', autocapitalize: 'off', input: () => {
             erase.disabled = typed.value !== stream;
         }});
@@ -63,9 +61,10 @@ export class EraseButton {
         const dialog = element('dialog', {'aria-labelledby': 'erase-title', close: () => dialog.remove()},
             element('form', {class: 'column', submit},
                 element('h2', {id: 'erase-title'}, `Permanently erase ${events}?`),
-                element('p', {}, 'The payload and metadata of ', element('strong', {}, element('bdi', {}, stream)), ', ',
+                hasEvents ? element('p', {}, 'The payload and metadata of ', element('strong', {}, element('bdi', {}, stream)), ', ',
                     first === Number(last) ? `version ${first}` : `versions ${first} to ${last}`,
-                    ', will be erased and cannot be recovered. Timestamps, event names and versions are kept.'),
+                    ', will be erased and cannot be recovered. Timestamps, event names and versions are kept.')
+                    : element('p', {}, 'The stream has no events. Its deadlines, if any, will be canceled and erased.'),
                 field('Type the stream ID to confirm', typed), said,
                 element('span', {class: 'buttons'}, erase,
                     element('button', {type: 'button', click: () => dialog.close()}, 'Cancel'))));

@@ -4,8 +4,8 @@ import {Table} from './table.js';
 import {count, counted} from './text.js';
 import {SYSTEM_STREAMS} from './system-streams.js';
 
-/** ECOUNT omits these system streams unless a prefix selects them. */
-const UNCOUNTED = ['$pending-', '$deadline-'];
+/** ECOUNT omits the other system streams unless a prefix selects them. */
+const COUNTED = SYSTEM_STREAMS.filter((prefix) => !['$pending-', '$deadline-'].includes(prefix));
 
 /** The others are few events each, and would only make the page long. */
 const MOST_ROWS = 50;
@@ -35,7 +35,7 @@ export class EventNames {
     }
 
     async #applicationCounts() {
-        const [all, ...system] = await Promise.all(['', ...SYSTEM_STREAMS].map((prefix) => this.#count(prefix)));
+        const [all, ...system] = await Promise.all(['', ...COUNTED].map((prefix) => this.#count(prefix)));
         const counts = new Map(Object.entries(all.names ?? {}).map(([name, events]) => [name, Number(events)]));
         for (const [name, events] of system.flatMap(({names}) => Object.entries(names ?? {}))) {
             counts.set(name, (counts.get(name) ?? 0) - Number(events));
@@ -47,7 +47,7 @@ export class EventNames {
     /** None if the server refuses: it counts for a user who may not see every stream only if there are few events. */
     async #count(prefix) {
         try {
-            return await this.#session.call('ECOUNT', 'PREFIX', prefix, ...UNCOUNTED.includes(prefix) ? [] : ['BY', 'NAME']);
+            return await this.#session.call('ECOUNT', 'PREFIX', prefix, 'BY', 'NAME');
         } catch (problem) {
             if (problem instanceof ServerError) {
                 return {};

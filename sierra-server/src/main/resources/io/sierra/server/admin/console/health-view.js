@@ -1,8 +1,10 @@
 import {agoElement} from './ago.js';
-import {element, failure} from './dom.js';
+import {summarizeDeadlines} from './deadline-summary.js';
+import {element} from './dom.js';
 import {EventNames} from './event-names.js';
 import {fieldsOf, numbered} from './info.js';
 import {Plot} from './plot.js';
+import {deadlineProblems, serverProblems, upkeepProblems} from './problems.js';
 import {Repetition} from './repetition.js';
 import {Table} from './table.js';
 import {count, counted, duration, size, time} from './text.js';
@@ -16,14 +18,24 @@ const MOST_ROWS = 1024;
 
 /** Names are counted at each of so many looks: that takes the server longer than the rest. */
 const LOOKS_PER_COUNT = 10;
+const MAX_PROBLEMS = 50;
+const HIGHLIGHT_MILLIS = 2000;
 
 /** How the server is, its partitions, and the nodes of its cluster. */
 export class HealthView {
     #session;
     #repetition = new Repetition(() => this.#look());
     #facts = element('dl', {class: 'tiles'});
-    #notes = element('ul', {class: 'notes', 'aria-label': 'Alerts'});
-    #said = element('div', {});
+    #verdict = element('p', {class: 'verdict', role: 'status'}, 'Checking …');
+    #notes = element('ul', {class: 'notes', 'aria-label': 'Problems'});
+    #unchecked = element('p', {class: 'said'});
+    #serverProblems = null;
+    #upkeepProblems = null;
+    #lastUpkeep = null;
+    /** In a cluster, INFO covers only the deadlines of the partitions that this node leads. */
+    #overdueMillis = 0;
+    /** The part that the address names, until the view has scrolled to it. */
+    #wantedPart = null;
     #names;
     #upkeep;
     #looks = 0;
@@ -47,15 +59,22 @@ export class HealthView {
     constructor(session) {
         this.#session = session;
         this.#names = new EventNames(session);
-        this.#upkeep = new Upkeep(session);
+        this.#upkeep = new Upkeep(session, (replies) => {
+            this.#upkeepProblems = upkeepProblems(replies, this.#lastUpkeep);
+            this.#lastUpkeep = replies;
+            this.#unchecked.textContent = replies.forbidden.length > 0 ? `You lack the permission to check: ${replies.forbidden.join(', ')}.` : '';
+            this.#judge();
+        });
         this.element = element('section', {class: 'page', 'aria-labelledby': 'health-title'},
-            element('h1', {id: 'health-title'}, 'Health'), this.#said, this.#notes, this.#facts, this.#upkeep.element,
+            element('h1', {id: 'health-title'}, 'Health'), this.#verdict, this.#notes, this.#unchecked, this.#facts, this.#upkeep.element,
             element('div', {class: 'plots'}, Object.values(this.#plots).map((plot) => plot.element)),
             this.#span, this.#nodes.element, this.#restart, this.#names.element, this.#rest);
     }
 
-    update() {
+    update(place) {
         document.title = 'Health · SierraDB';
+        this.#wantedPart = place?.options.get('part');
+        this.#reveal();
         this.#looks = 0;
         this.#repetition.start();
         this.#upkeep.start();
@@ -69,14 +88,45 @@ export class HealthView {
     async #look() {
         try {
             const fields = fieldsOf(await this.#session.call('INFO', 'everything'));
-            this.#said.replaceChildren();
             this.#show(fields);
             if (this.#looks++ % LOOKS_PER_COUNT === 0) {
                 await this.#names.look();
+                const deadlines = fields.has('cluster_this_node') && await summarizeDeadlines(this.#session, '').catch(() => null);
+                this.#overdueMillis = deadlines ? Date.now() - deadlines.earliest : 0;
                 this.#show(fields);
             }
         } catch (problem) {
-            this.#said.replaceChildren(failure(problem));
+            this.#serverProblems = [{sentence: `The server's status is unavailable: ${problem.message}`}];
+        }
+        this.#judge();
+    }
+
+    #judge() {
+        const problems = [...this.#serverProblems ?? [], ...this.#upkeepProblems ?? []];
+        const isKnown = this.#serverProblems !== null && this.#upkeepProblems !== null;
+        const verdict = problems.length > 0 ? `${counted(problems.length, 'problem needs', 'problems need')} attention`
+            : isKnown ? 'No problems found' : 'Checking …';
+        if (this.#verdict.textContent !== verdict) {
+            this.#verdict.textContent = verdict;
+            this.#verdict.dataset.state = problems.length > 0 ? 'bad' : isKnown ? 'good' : '';
+        }
+        const fresh = this.#notes.cloneNode();
+        fresh.append(...problems.slice(0, MAX_PROBLEMS).map(({sentence, href}) =>
+            element('li', {class: 'problem'}, element(href ? 'a' : 'p', {href}, sentence))));
+        if (!fresh.isEqualNode(this.#notes)) {
+            this.#notes.replaceChildren(...fresh.children);
+        }
+    }
+
+    /** Scrolls to the part that a problem links to, and makes the link work a second time. */
+    #reveal() {
+        const parts = {facts: this.#facts, upkeep: this.#upkeep.element, nodes: this.#nodes.element, partitions: this.#partitions?.element};
+        if (this.#partitions && Object.hasOwn(parts, this.#wantedPart)) {
+            const part = parts[this.#wantedPart];
+            part.scrollIntoView();
+            part.animate({outline: ['3px solid var(--accent)', '3px solid transparent']}, HIGHLIGHT_MILLIS);
+            this.#wantedPart = null;
+            history.replaceState(null, '', '#/health');
         }
     }
 
@@ -86,7 +136,7 @@ export class HealthView {
         const number = (name) => Number(fields.get(name) ?? 0);
         this.#plot(fields, number('lasthour_seconds_per_value'), nodes.length > 0);
         this.#facts.replaceChildren(...Object.entries({
-            Events: count(Math.max(0, number('events') - this.#names.systemEvents)),
+            Events: [count(number('events')), this.#names.systemEvents > 0 ? element('small', {}, `${count(this.#names.systemEvents)} in system streams`) : null],
             Partitions: count(partitions.length),
             // Nothing is wrong with that, it only takes a while.
             ...number('cluster_partitions_to_move') > 0 && {'Partitions to move': count(number('cluster_partitions_to_move'))},
@@ -95,9 +145,14 @@ export class HealthView {
             Memory: size(number('used_memory_rss')),
             Uptime: duration(number('uptime_in_seconds')),
             'Last scrub': moment(number('scrub_last_end_time')) ?? fields.get('scrub_state') ?? '',
-            'Last backup': moment(number('last_backup_time')) ?? 'none recorded',
+            // In a cluster, the table of nodes has these facts.
+            ...nodes.length === 0 && {
+                'Free disk space': fields.has('disk_size_bytes') ? `${size(number('disk_free_bytes'))} of ${size(number('disk_size_bytes'))}` : 'unknown',
+                Version: fields.get('sierradb_version'),
+            },
         }).map(([name, value]) => element('div', {}, element('dt', {}, name), element('dd', {}, value))));
-        this.#notes.replaceChildren(...notesOf(fields, number, nodes).map((note) => element('li', {class: 'problem'}, note)));
+        this.#serverProblems = [...serverProblems(fields), ...deadlineProblems(Math.max(this.#overdueMillis, number('deadlines_overdue_ms')))];
+        this.#judge();
         const restart = fields.get('cluster_restart');
         this.#restart.textContent = restart ? `Rolling restart status: ${restart}` : '';
         const own = number('cluster_this_node');
@@ -108,6 +163,7 @@ export class HealthView {
         const most = Math.max(1, ...partitions.map(eventsOf));
         this.#partitions.show(shown.map((one) => [...partitionRow(one, most), ...nodes.length > 0 ? copyCells(one) : []]));
         this.#rest.textContent = shown.length < partitions.length ? `and ${count(partitions.length - shown.length)} more` : '';
+        this.#reveal();
     }
 
     #partitionTable(isCluster) {
@@ -145,58 +201,6 @@ function partitionsOf(fields) {
         partitions.set(line.id, {...partitions.get(line.id), ...line});
     }
     return [...partitions.values()];
-}
-
-/** The numbers that docs/operate/monitoring.md recommends monitoring. */
-function notesOf(fields, number, nodes) {
-    const notes = nodes.flatMap((node) => {
-        const refusal = fields.get(`cluster_refusal_${node.id}`);
-        return node.state !== 'up' ? [`Node ${node.id} is down.`]
-            : refusal ? [`Node ${node.id} is incompatible with the other nodes: ${refusal}`] : [];
-    });
-    if (fields.get('cluster_waits_for')) {
-        notes.push(`The cluster has not formed yet. It is waiting for node ${fields.get('cluster_waits_for').replaceAll('+', ', ')}.`);
-    }
-    if (fields.get('aof_last_write_status') !== 'ok') {
-        const reasons = new Set(numbered(fields, 'bucket_').flatMap(({reason}) => reason ?? []));
-        notes.push(`A bucket is rejecting appends${reasons.size > 0 ? `: ${[...reasons].join('; ')}` : ''}.`);
-    }
-    if (number('scrub_findings') > 0) {
-        notes.push(`The scrub found corruption: ${fields.get('scrub_last_finding')}`);
-    }
-    if (number('partitions_failed') > 0) {
-        notes.push(`${counted(number('partitions_failed'), 'partition')} offline.`);
-    }
-    if (number('partitions_unreachable') > 0) {
-        notes.push(`${counted(number('partitions_unreachable'), 'partition')} unreachable, so totals are incomplete.`);
-    }
-    if (fields.get('cluster_warning')) {
-        notes.push(`Warning: ${fields.get('cluster_warning')}.`);
-    }
-    if (number('cluster_partitions_without_leader') > 0) {
-        notes.push(`${counted(number('cluster_partitions_without_leader'), 'partition')} without a leader. Appends to these partitions fail.`);
-    }
-    if (number('cluster_partitions_without_majority') > 0) {
-        notes.push(`${counted(number('cluster_partitions_without_majority'), 'partition')} without a quorum.`);
-    }
-    if (number('cluster_partitions_with_few_copies') > 0) {
-        notes.push(`${counted(number('cluster_partitions_with_few_copies'), 'partition')} with fewer than ${number('cluster_replication_factor')} replicas.`);
-    }
-    if (number('cluster_partitions_restless') > 0) {
-        notes.push(`The leader of ${counted(number('cluster_partitions_restless'), 'partition')} keeps changing.`);
-    }
-    notes.push(...nodes.filter(({id}) => fields.has(`cluster_wrong_clock_${id}`)).map(({id}) => {
-        const seconds = number(`cluster_wrong_clock_${id}`) / 1000;
-        return `The clock of node ${id} is ${Math.abs(seconds).toFixed(1)} s ${seconds > 0 ? 'ahead of' : 'behind'} the other nodes.`;
-    }));
-    if (number('retention_clock_jump_ms') !== 0) {
-        notes.push('DAYS policies are paused on this node: its clock jumped by more than a day, or it was stopped for that long. '
-            + "Check its clock, then send ERETAIN CLOCK <today's date in UTC> to this node.");
-    }
-    if (fields.get('index_last_error')) {
-        notes.push(`Failed to write an index: ${fields.get('index_last_error')}`);
-    }
-    return notes;
 }
 
 function nodeRow(node, isOwn, partitions) {

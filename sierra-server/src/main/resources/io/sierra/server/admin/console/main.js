@@ -105,7 +105,7 @@ logOut.addEventListener('click', () => {
 });
 
 // An address of its own would be taken for that of a view.
-document.querySelector('.skip').addEventListener('click', (event) => {
+document.querySelector('.skip-link').addEventListener('click', (event) => {
     event.preventDefault();
     content.focus();
 });

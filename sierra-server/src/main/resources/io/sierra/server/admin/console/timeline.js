@@ -32,6 +32,7 @@ export class Timeline {
     #back = element('a', {class: 'back'}, 'All streams');
     #body;
     #range = element('p', {class: 'range'});
+    #deadline = element('p', {class: 'deadline', hidden: true});
     #state = element('a', {}, 'State');
     #erase;
     #trim;
@@ -44,7 +45,7 @@ export class Timeline {
         this.#body = element('div', {class: 'body'},
             element('form', {submit: (event) => event.preventDefault()},
                 field('Contains', this.#find), this.#times.fields),
-            this.#times.spans, this.#range,
+            this.#times.spans, this.#range, this.#deadline,
             element('div', {class: 'line'}, this.#said, this.#direction), this.#list.element);
         this.element = element('section', {class: 'pane timeline', tabindex: '-1', 'aria-labelledby': 'timeline-title'},
             this.#back, element('div', {class: 'line'}, this.#title,
@@ -87,6 +88,19 @@ export class Timeline {
         this.#direction.textContent = this.#isOldestFirst() ? 'Oldest first ↑' : 'Newest first ↓';
         this.#showRange(own);
         void this.#load();
+        void this.#showDeadline(wanted, target);
+    }
+
+    /** Shows nothing to a user who may not list deadlines. */
+    async #showDeadline(wanted, {stream, key}) {
+        this.#deadline.hidden = true;
+        const page = await this.#session.call('ELATERS', 'PREFIX', stream, 'COUNT', 1).catch(() => null);
+        const pending = page?.deadlines.find((one) => text(one.stream_id) === stream && (!key || text(one.partition_key) === key));
+        if (pending && wanted === this.#shown) {
+            this.#deadline.replaceChildren(element('a', {href: address('deadlines', null, {prefix: stream})}, 'Pending deadline'), ': ',
+                element('strong', {}, element('bdi', {}, text(pending.event_name))), ` is due at ${time(pending.due)}.`);
+            this.#deadline.hidden = false;
+        }
     }
 
     #isOldestFirst() {

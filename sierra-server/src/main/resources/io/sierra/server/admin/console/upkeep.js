@@ -1,14 +1,15 @@
 import {element} from './dom.js';
 import {fieldsOf} from './info.js';
+import {address} from './place.js';
 import {Repetition} from './repetition.js';
 import {text} from './resp.js';
-import {count, counted, duration, size, time} from './text.js';
+import {clock, count, counted, duration, size, time} from './text.js';
 
 /** Time between two looks, each of which asks all nodes. */
 const LOOK_MILLIS = 10_000;
 
 // The limits are those of the alerts in deploy/prometheus.
-const OLD_BACKUP_MILLIS = 26 * 3_600_000;
+export const OLD_BACKUP_MILLIS = 26 * 3_600_000;
 const LATE_ERASURE_MILLIS = 3_600_000;
 const RECENT_TIMEOUT_MILLIS = 3_600_000;
 
@@ -17,6 +18,7 @@ const MOST_GROUPS = 8;
 /** What goes wrong without any client noticing: backups, erasures, groups, cold storage and compression. */
 export class Upkeep {
     #session;
+    #onReplies;
     #repetition = new Repetition(() => this.#look(), LOOK_MILLIS);
     #backup = new Card('Last successful backup');
     #erasures = new Card('Pending deletions');
@@ -29,8 +31,10 @@ export class Upkeep {
     /** One of its own: an answer that waits for a node holds up those behind it. */
     #connection = null;
 
-    constructor(session) {
+    /** @param onReplies receives the replies of each refresh. The caller then lists the problems of consumer groups */
+    constructor(session, onReplies = null) {
         this.#session = session;
+        this.#onReplies = onReplies;
         this.element = element('div', {class: 'upkeep'}, this.#backup.element, this.#erasures.element, this.#groups.element,
             this.#archive.element, this.#compression.element);
         this.#archive.element.hidden = true;
@@ -56,8 +60,19 @@ export class Upkeep {
             await this.#compression.show(async () => compressionLines(fields));
             return backupLines(fields);
         });
-        await this.#groups.show(async () => groupLines(await this.#call('ESUBS', 'GROUPS'), await this.#call('ESUBS', 'WORKERS', 0)));
-        await this.#erasures.show(async () => erasureLines(await this.#call('EERASED'), this.#eraseDelayMillis));
+        const replies = {eraseDelayMillis: this.#eraseDelayMillis};
+        await this.#groups.show(async () => {
+            replies.groups = await this.#call('ESUBS', 'GROUPS');
+            replies.workers = await this.#call('ESUBS', 'WORKERS', 0);
+            replies.subscriptions = this.#onReplies ? await this.#call('ESUBS', 'POSITIONS', 1) : [];
+            return groupLines(replies.groups, replies.workers, !this.#onReplies);
+        });
+        await this.#erasures.show(async () => {
+            replies.erasures = await this.#call('EERASED');
+            return erasureLines(replies.erasures, this.#eraseDelayMillis);
+        });
+        const titles = (isChosen) => [this.#groups, this.#erasures].filter(isChosen).map(({title}) => title);
+        this.#onReplies?.({...replies, forbidden: titles((card) => card.isRefused), failures: titles((card) => card.hasFailed && !card.isRefused)});
     }
 
     async #call(...words) {
@@ -74,19 +89,23 @@ export class Upkeep {
 /** A heading and some lines; nothing without lines, or for a user who may not know them. */
 class Card {
     #lines = element('ul', {}, line('…', false));
-    #isRefused = false;
+    isRefused = false;
+    hasFailed = false;
 
     constructor(title) {
+        this.title = title;
         this.element = element('section', {'aria-label': title}, element('h3', {}, title), this.#lines);
     }
 
     /** @param find gives the lines */
     async show(find) {
-        if (this.#isRefused) {
+        if (this.isRefused) {
             return;
         }
+        this.hasFailed = false;
         const lines = await find().catch((problem) => {
-            this.#isRefused = problem.code === 'NOPERM';
+            this.isRefused = problem.code === 'NOPERM';
+            this.hasFailed = true;
             return [line('Unavailable', false, problem.message)];
         });
         const fresh = element('ul', {}, lines);
@@ -94,7 +113,7 @@ class Card {
             this.#lines.replaceWith(fresh);
             this.#lines = fresh;
         }
-        this.element.hidden = this.#isRefused || lines.length === 0;
+        this.element.hidden = this.isRefused || lines.length === 0;
     }
 }
 
@@ -139,6 +158,11 @@ function compressionLines(fields) {
         pending > 0 && `${counted(pending, 'segment')} waiting to be compressed.`, fields.has('cluster_this_node') && 'This node only.')];
 }
 
+/** Takes one node's entry in the reply to EERASED. */
+export function isErasureStuck({waiting, oldest, waits_for: problem}, delayMillis) {
+    return waiting > 0 && (text(problem) !== '' || (oldest !== null && Date.now() - oldest > delayMillis + LATE_ERASURE_MILLIS));
+}
+
 /** Nodes that say the same have one line. */
 function erasureLines(nodes, delayMillis) {
     const alike = Map.groupBy(nodes.filter(({waiting}) => waiting !== 0), (one) => `${one.waiting} ${text(one.waits_for)}`);
@@ -148,15 +172,14 @@ function erasureLines(nodes, delayMillis) {
         if (waiting === null) {
             return line(`Unknown for ${names}`, true, text(problem));
         }
-        const isLate = oldest !== null && Date.now() - oldest > delayMillis + LATE_ERASURE_MILLIS;
         return line(`${count(waiting)} pending${nodes.length > 1 ? ` on ${names}` : ''}`,
-            isLate || text(problem) !== '', oldest !== null && `The oldest was requested ${since(oldest)} ago.`, text(problem));
+            isErasureStuck(same[0], delayMillis), oldest !== null && `The oldest was requested ${since(oldest)} ago.`, text(problem));
     });
     return lines.length > 0 ? lines : [line('None', false)];
 }
 
 /** Those first that need somebody, then those that lag most. */
-function groupLines(ofPartitions, ofStreams) {
+function groupLines(ofPartitions, ofStreams, showsTroubles) {
     const groups = [
         ...ofPartitions.map((group) => ({...group, troubles: troublesOf(group),
             detail: group.members.length > 0 && counted(group.members.length, 'member')})),
@@ -166,8 +189,9 @@ function groupLines(ofPartitions, ofStreams) {
     const shown = groups
         .toSorted((a, b) => Math.sign(b.troubles.length) - Math.sign(a.troubles.length) || b.lag - a.lag)
         .slice(0, MOST_GROUPS)
-        .map(({group, lag, detail, troubles}) => line(`${text(group)}: ${counted(lag, 'event')} behind`, troubles.length > 0,
-            detail, ...troubles));
+        .map(({group, lag, detail, troubles}) => line(
+            [element('a', {href: address('consumers', null, {group: text(group)})}, text(group)), `: ${counted(lag, 'event')} behind`],
+            troubles.length > 0, detail, ...showsTroubles ? troubles : []));
     if (groups.length > MOST_GROUPS) {
         shown.push(element('li', {}, element('a', {href: '#/consumers'}, `and ${count(groups.length - MOST_GROUPS)} more`)));
     }
@@ -175,13 +199,17 @@ function groupLines(ofPartitions, ofStreams) {
 }
 
 /** What is wrong with a group of ESUBS GROUPS, in sentences. */
-export function troublesOf({members, unreadable, last_timeout: timeout, set_aside: aside}) {
+export function troublesOf({members, unreadable, last_timeout: timeout, set_aside: aside = [], pauses = []}) {
+    const delayed = aside.filter((one) => one.next_attempt).length;
     return [
         members.length === 0 && 'The group has no members.',
         ...members.filter(({hang}) => hang).map(({hang}) => `${text(hang.client)} is stalled: no acknowledgment for ${since(hang.time)}.`),
         timeout && Date.now() - timeout.time < RECENT_TIMEOUT_MILLIS
             && `${text(timeout.client)} timed out ${since(timeout.time)} ago, and its partitions were reassigned.`,
-        aside && `${counted(aside.length, 'stream')} parked.`,
+        aside.length > delayed && `${counted(aside.length - delayed, 'stream')} parked.`,
+        delayed > 0 && `${counted(delayed, 'stream')} delayed.`,
+        ...pauses.map(({member, stream_id: stream, partition_id: partition, next_attempt: end}) =>
+            `${text(member ?? '') || 'Delivery'} is paused until ${clock(end)} by ${stream ? `stream ${text(stream)}` : `partition ${partition}`}.`),
         unreadable && `No member can read ${unreadable.length === 1 ? `partition ${unreadable[0]}` : counted(unreadable.length, 'partition')}.`,
     ].filter(Boolean);
 }

@@ -14,7 +14,8 @@ const BATCH_IDS = 1000;
 /** Groups of workers on streams, with a button for the entries that one has set aside. */
 export class Workers {
     #session;
-    #table = new Table('Consumer groups (XREADGROUP)', ['Stream', 'Group', ['Lag'], ['Pending'], ['Consumers'], 'Parked', 'Actions']);
+    #table = new Table('Consumer groups (XREADGROUP)', ['Stream', 'Group', ['Lag'], ['Pending'], ['Consumers'], 'Parked', 'Actions'],
+        {stacks: true});
     #said = element('div', {});
     #problem = element('div', {});
 

@@ -1,0 +1,96 @@
+import {numbered} from './info.js';
+import {address} from './place.js';
+import {text} from './resp.js';
+import {counted, duration} from './text.js';
+import {OLD_BACKUP_MILLIS, isErasureStuck, troublesOf} from './upkeep.js';
+
+// The limits are those of the alerts in deploy/prometheus.
+const MIN_FREE_SHARE = 0.1;
+const OVERDUE_MILLIS = 60_000;
+const IDLE_POLLER_MILLIS = 60_000;
+
+/** Creates a problem for each sentence, with a link to a part of the Health view. */
+function inPart(part, ...sentences) {
+    return linked(address('health', null, {part}), sentences);
+}
+
+function linked(href, sentences) {
+    return sentences.filter(Boolean).map((sentence) => ({sentence, href}));
+}
+
+/** Returns the problems that INFO reports, the most serious first. */
+export function serverProblems(fields) {
+    const number = (name) => Number(fields.get(name) ?? 0);
+    const partitions = (name, words) => number(name) > 0 && `${counted(number(name), 'partition')} ${words}.`;
+    const quoted = (name, words) => fields.get(name) && `${words}: ${fields.get(name)}`;
+    const nodes = numbered(fields, 'cluster_node_');
+    const reasons = [...new Set(numbered(fields, 'bucket_').flatMap(({reason}) => reason ?? []))].join('; ');
+    const backupAge = Date.now() - 1000 * number('last_backup_time');
+    return [
+        ...inPart('partitions',
+            partitions('cluster_partitions_without_leader', 'without a leader. Appends to these partitions fail'),
+            partitions('cluster_partitions_without_majority', 'without a quorum'),
+            partitions('partitions_failed', 'offline'),
+            partitions('partitions_unreachable', 'unreachable, so totals are incomplete'),
+            partitions('cluster_partitions_with_few_copies', `with fewer than ${number('cluster_replication_factor')} replicas`),
+            partitions('cluster_partitions_restless', 'whose leader keeps changing')),
+        ...inPart('nodes', ...nodes.flatMap((node) => nodeSentences(node, fields)),
+            fields.get('cluster_waits_for')
+                && `The cluster has not formed yet. It is waiting for node ${fields.get('cluster_waits_for').replaceAll('+', ', ')}.`,
+            fields.get('cluster_warning') && `Warning: ${fields.get('cluster_warning')}.`),
+        ...inPart('facts',
+            fields.get('aof_last_write_status') !== 'ok' && `A bucket is rejecting appends${reasons && `: ${reasons}`}.`,
+            nodes.length === 0 && isLow(number('disk_free_bytes'), number('disk_size_bytes')) && 'Less than 10% of the disk is free.',
+            number('scrub_findings') > 0 && quoted('scrub_last_finding', 'The scrub found corruption'),
+            quoted('index_last_error', 'Failed to write an index')),
+        ...inPart('upkeep',
+            number('last_backup_time') === 0 ? nodes.length === 0 && 'The store has no backup.'
+                : backupAge > OLD_BACKUP_MILLIS && `The last backup is older than ${OLD_BACKUP_MILLIS / 3_600_000} hours.`,
+            fields.get('archive_last_error') && 'Cold storage is failing.',
+            fields.get('compression_last_error') && 'Compression is blocked.'),
+        ...linked('#/retention', [number('retention_clock_jump_ms') !== 0
+            && 'DAYS policies are paused on this node: its clock jumped by more than a day, or it was stopped for that long. '
+                + "Check its clock, then send ERETAIN CLOCK <today's date in UTC> to this node."]),
+    ];
+}
+
+function isLow(freeBytes, sizeBytes) {
+    return freeBytes < MIN_FREE_SHARE * sizeBytes;
+}
+
+function nodeSentences({id, state, usable_bytes: free, total_bytes: total}, fields) {
+    const refusal = fields.get(`cluster_refusal_${id}`);
+    const seconds = Number(fields.get(`cluster_wrong_clock_${id}`) ?? 0) / 1000;
+    return state !== 'up' ? [`Node ${id} is down.`] : [
+        refusal && `Node ${id} is incompatible with the other nodes: ${refusal}`,
+        isLow(Number(free), Number(total)) && `Less than 10% of the disk of node ${id} is free.`,
+        seconds !== 0 && `The clock of node ${id} is ${Math.abs(seconds).toFixed(1)} s ${seconds > 0 ? 'ahead of' : 'behind'} the other nodes.`,
+    ];
+}
+
+/** Takes the time for which the oldest pending deadline has been due. */
+export function deadlineProblems(overdueMillis) {
+    return linked('#/deadlines', [overdueMillis > OVERDUE_MILLIS && `Deadlines are overdue by up to ${duration(overdueMillis / 1000)}.`]);
+}
+
+/** Takes the replies that {@link Upkeep} has received, and those of its previous refresh. */
+export function upkeepProblems({groups = [], workers = [], subscriptions = [], erasures = [], eraseDelayMillis, failures}, previous) {
+    const isStuck = ({subscription_id: id, window, sent, acknowledged}) => window > 0 && sent - acknowledged >= window
+        && previous?.subscriptions?.some((old) => text(old.subscription_id) === text(id) && old.acknowledged === acknowledged);
+    return [
+        ...groups.flatMap((group) => {
+            const troubles = troublesOf(group);
+            const isIdle = group.members.length === 0 && group.lag === 0 && troubles.length === 1;
+            return linked(address('consumers', null, {group: text(group.group)}),
+                [troubles.length > 0 && !isIdle && `Consumer group ${text(group.group)}: ${troubles.join(' ')}`]);
+        }),
+        ...linked('#/consumers', [
+            ...workers.map(({group, stream_id: stream, set_aside: parked}) => parked > 0
+                && `Consumer group ${text(group)} of stream ${text(stream)}: ${counted(parked, 'entry', 'entries')} parked.`),
+            ...subscriptions.filter(({group, lag}) => group === undefined && lag > 0).map((one) =>
+                (one.idle_ms > IDLE_POLLER_MILLIS || isStuck(one))
+                && `Consumer ${text(one.name) || text(one.address)} has stopped, ${counted(one.lag, 'event')} behind.`)]),
+        ...inPart('upkeep', erasures.some((node) => isErasureStuck(node, eraseDelayMillis)) && 'Pending deletions are late or blocked.',
+            ...failures.map((title) => `The check "${title}" has failed.`)),
+    ];
+}

@@ -1,0 +1,162 @@
+package io.sierra.server.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.server.access.AccessOptions;
+import io.sierra.server.testing.HeadlessBrowser;
+import io.sierra.server.testing.ProgramAssumptions;
+import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
+import io.sierra.testing.SystemTest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests the path from a symptom to its cause, and every control, at a desktop and a phone width.
+ */
+@SystemTest
+final class ConsoleDiagnosisTest {
+    private static final String PARKED = "[aria-label='Parked streams']";
+
+    /** Stops the refreshes, numbers the visible controls, and records clicks instead of acting. */
+    private static final String MARK_CONTROLS =
+            """
+            (() => {
+                for (let id = setTimeout(() => {}); id > 0; id--) clearInterval(id);
+                const scope = document.querySelector('dialog[open]') ?? document;
+                const controls = [...scope.querySelectorAll('a[href], button, input, select, textarea, summary')]
+                        .filter(each => each.checkVisibility() && !each.disabled && !each.matches('.skip-link'));
+                controls.forEach((each, index) => each.dataset.control = index);
+                window.clicked = new Set();
+                for (const type of ['mousedown', 'click']) {
+                    addEventListener(type, event => {
+                        event.preventDefault();
+                        event.stopPropagation();
+                        clicked.add(event.target.closest('[data-control]'));
+                    }, true);
+                }
+                return controls.length;
+            })()
+            """;
+
+    private static HeadlessBrowser browser;
+
+    private @TempDir Path directory;
+    private ConsoleServer server;
+    private RespClient client;
+
+    @BeforeAll
+    static void openBrowser() throws Exception {
+        ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
+        browser = new HeadlessBrowser();
+    }
+
+    @AfterAll
+    static void closeBrowser() throws IOException {
+        if (browser != null) {
+            browser.close();
+        }
+    }
+
+    @BeforeEach
+    void parkAnEvent() throws IOException {
+        server = new ConsoleServer(directory, AccessOptions.OPEN);
+        client = server.client();
+        client.call("HELLO", "3");
+        client.call("EAPPEND", "order-7", "OrderPlaced", "{\"total\":12}");
+        client.call("ELATER", "+1h", "order-7", "OrderExpired");
+        client.call("XGROUP", "CREATE", "order-7", "packers", "0");
+        client.call("ERETAIN", "session-*", "DAYS", "3");
+        String poll = "EFEED GROUP billing w NAMES 1 OrderPlaced";
+        RespReply page = RespReply.parse(client.call(poll.split(" ")));
+        RespReply event = page.get("events").elements().getFirst();
+        client.callWithText(
+                "%s ACK %s REJECT %d %d <b>größe DELAY 3600000"
+                        .formatted(
+                                poll,
+                                page.get("token").text(),
+                                event.get("partition_id").number(),
+                                event.get("partition_sequence").number())
+                        .split(" "));
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        client.close();
+        server.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1400, 390})
+    void health_leadsToTheFailedEventInTwoClicks_whichCanBeSkipped(int width) {
+        browser.look(width, 844, /* isDark= */ false);
+        browser.open(server.page() + "#/health");
+        browser.await(".notes", "Consumer group billing: 1 stream delayed.");
+        assertThat(browser.textOf(".verdict")).endsWith("problems need attention");
+        assertThat(browser.textOf(".tiles"))
+                .containsPattern("(?s)Free disk space\n\\d.*Version\n\\w");
+
+        browser.click(".notes a[href*=billing]");
+        browser.await(PARKED, "<b>größe");
+        assertThat(browser.textOf("[aria-label^='Consumer groups (EFEED']"))
+                .contains("OrderPlaced");
+        browser.click(PARKED + " a");
+        browser.await(".event .tree", "total: 12");
+
+        browser.open(server.page() + "#/consumers");
+        browser.await(PARKED, "Skip");
+        browser.click(PARKED + " .skip");
+        browser.click("dialog button.main");
+        browser.await("main:has([hidden] > " + PARKED + ") h1", "Consumers");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1400, 390})
+    void everyControl_receivesAMouseClick(int width) {
+        browser.look(width, 844, /* isDark= */ false);
+        clickAll("streams", ".streams:has(a.row):has(.append:not([hidden])) .upkeep", "behind", "");
+        String stream =
+                ".timeline:has(.row):has(.trim:not([hidden])):has(.erase:not([hidden])) .deadline";
+        for (String dialog : List.of("", ".timeline .erase", ".timeline .trim")) {
+            clickAll("streams/order-7", stream, "OrderExpired is due at", dialog);
+        }
+        clickAll("streams/order-7?event=0", ".event:has(.erase:not([hidden])) .tree", "total", "");
+        clickAll("streams", "button.append:not([hidden])", "Append", "button.append");
+        clickAll("events", ".events .rows", "OrderPlaced", "");
+        clickAll("state?stream=order-7&run=1", ".state .result", "total", "");
+        clickAll("health", ".notes", "billing", "");
+        for (String dialog : List.of("", ".skip", ".reset", ".delete")) {
+            clickAll("consumers", "[aria-label$='(XREADGROUP)']", "packers", dialog);
+        }
+        clickAll("deadlines", ".said", "1 pending deadline", "");
+        clickAll("retention", "tbody", "session-*", "");
+    }
+
+    /**
+     * Opens a view, waits for a text, opens the dialog of a button if any, and clicks each control.
+     */
+    private void clickAll(String view, String selector, String text, String dialogButton) {
+        browser.open(server.page() + "#/" + view);
+        browser.await(selector, text);
+        if (!dialogButton.isEmpty()) {
+            browser.click(dialogButton);
+            browser.await("dialog", "Cancel");
+        }
+        int count = Integer.parseInt(browser.evaluate(MARK_CONTROLS));
+        for (int index = 0; index < count; index++) {
+            browser.click("[data-control='" + index + "']");
+        }
+        assertThat(browser.evaluate("[...clicked].filter(Boolean).length"))
+                .as(view)
+                .isEqualTo("" + count)
+                .isNotEqualTo("0");
+    }
+}
