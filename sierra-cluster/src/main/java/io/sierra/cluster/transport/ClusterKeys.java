@@ -9,9 +9,11 @@ import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.cert.CertificateException;
 import java.util.List;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
@@ -83,6 +85,17 @@ public final class ClusterKeys {
             Thread.currentThread().interrupt();
             throw new IOException(e);
         }
+    }
+
+    /** Describes a failed connection. Blames the key only if a certificate was rejected. */
+    static String explain(SSLException failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof CertificateException) {
+                return "its certificate was rejected, so check that it has the same cluster key,"
+                        + " and that this machine's clock is correct";
+            }
+        }
+        return "the TLS connection failed";
     }
 
     /** Returns a TLS context for mutual authentication with the cluster key. */

@@ -112,7 +112,7 @@ final class PerPeerMessageBundler extends BaseBundler {
         private final Address destination;
         private final Queue<ByteArray> frames = new ConcurrentLinkedQueue<>();
         private final AtomicInteger waiting = new AtomicInteger();
-        private boolean hasWarned;
+        private String lastProblem = "";
 
         private DestinationQueue(Address destination) {
             this.destination = destination;
@@ -139,7 +139,7 @@ final class PerPeerMessageBundler extends BaseBundler {
                     transport.doSend(
                             frame.getArray(), frame.getOffset(), frame.getLength(), destination);
                 } catch (SSLException e) {
-                    warnAboutKey(e);
+                    warnAboutHandshake(e);
                 } catch (Exception e) {
                     LOG.debug(
                             "failed to send a cluster message to {}: {}",
@@ -149,14 +149,11 @@ final class PerPeerMessageBundler extends BaseBundler {
             } while (waiting.decrementAndGet() > 0);
         }
 
-        private void warnAboutKey(SSLException problem) {
-            if (!hasWarned) {
-                hasWarned = true;
-                LOG.warn(
-                        "cannot send to {}, which is unreachable or has a different cluster key:"
-                                + " {}",
-                        destination,
-                        problem.toString());
+        private void warnAboutHandshake(SSLException failure) {
+            String problem = ClusterKeys.explain(failure);
+            if (!problem.equals(lastProblem)) {
+                lastProblem = problem;
+                LOG.warn("cannot send to {}: {}: {}", destination, problem, failure.toString());
             }
         }
     }

@@ -2,12 +2,20 @@ package io.sierra.cluster.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
+import javax.net.ServerSocketFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +41,40 @@ class ClusterKeysTest {
         assertThatThrownBy(() -> ClusterKeys.create(file))
                 .isInstanceOf(FileAlreadyExistsException.class);
         assertThat(file).hasContent("precious");
+    }
+
+    @Test
+    void explain_blamesTheKeyOnlyForARejectedCertificate() throws Exception {
+        ClusterKeys.create(directory.resolve("own"));
+        ClusterKeys.create(directory.resolve("other"));
+        SSLContext own = ClusterKeys.load(directory.resolve("own"));
+        SSLContext other = ClusterKeys.load(directory.resolve("other"));
+
+        assertThat(explainHandshake(own, other.getServerSocketFactory())).contains("cluster key");
+        // A proxy accepts the connection, and closes it because the node behind it has stopped.
+        assertThat(explainHandshake(own, ServerSocketFactory.getDefault())).doesNotContain("key");
+    }
+
+    private static String explainHandshake(SSLContext own, ServerSocketFactory peer)
+            throws IOException {
+        InetAddress here = InetAddress.getLoopbackAddress();
+        try (ServerSocket listener = peer.createServerSocket(0, 1, here);
+                SSLSocket socket =
+                        (SSLSocket)
+                                own.getSocketFactory().createSocket(here, listener.getLocalPort());
+                Socket accepted = listener.accept()) {
+            Thread.ofVirtual()
+                    .start(() -> {
+                        try {
+                            var _ = accepted.getInputStream().read();
+                            accepted.shutdownOutput();
+                        } catch (IOException _) {
+                            // The certificate was rejected.
+                        }
+                    });
+            return ClusterKeys.explain(
+                    catchThrowableOfType(SSLException.class, socket::startHandshake));
+        }
     }
 
     @Test
