@@ -61,11 +61,12 @@ spec:
             - name: POD_IP
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}
+            # Keep equal to "replicas". See "Scale up" in README.md.
             - {name: SIERRA_NODE_COUNT, value: "3"}
-            # The pod IP changes when the pod is replaced. The other nodes then resolve its name again.
+            # The pod IP changes when the pod is replaced. The other nodes then resolve the service again.
             - {name: SIERRA_NETWORK_CLUSTER_ADDRESS, value: "$(POD_IP):7000"}
-            - name: SIERRA_NETWORK_PEERS
-              value: "sierradb-0.sierradb-nodes:7000,sierradb-1.sierradb-nodes:7000,sierradb-2.sierradb-nodes:7000"
+            # The headless service resolves to all pods, however many there are.
+            - {name: SIERRA_NETWORK_PEERS, value: "sierradb-nodes:7000"}
             - {name: SIERRA_CLUSTER_KEYS, value: /etc/sierradb/cluster.keys}
             - name: SIERRA_ACCESS_PASSWORD
               valueFrom:

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks that the Docker and Kubernetes files use only existing, consistent settings. */
 final class DeploymentFilesTest {
@@ -55,8 +55,8 @@ final class DeploymentFilesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"docker/compose.cluster.yml", "deploy/kubernetes/statefulset.yaml"})
-    void clusterDeploymentSettings_areValid(String file) throws Exception {
+    @CsvSource({"docker/compose.cluster.yml, 3", "deploy/kubernetes/statefulset.yaml, 1"})
+    void clusterDeploymentSettings_areValid(String file, int peers) throws Exception {
         String text = Files.readString(ROOT.resolve(file)).replace("$(POD_IP)", "10.0.0.1");
         Map<String, String> environment = new HashMap<>();
         VALUE.matcher(text)
@@ -71,7 +71,7 @@ final class DeploymentFilesTest {
 
         Settings.Cluster cluster = Objects.requireNonNull(loaded.settings().cluster());
         assertThat(cluster.nodeCount()).isEqualTo(3);
-        assertThat(cluster.peers()).hasSize(3);
+        assertThat(cluster.peers()).hasSize(peers);
         assertThat(loaded.warnings()).allMatch(warning -> warning.contains("insecure"));
     }
 }
