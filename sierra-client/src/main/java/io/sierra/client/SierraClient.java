@@ -428,8 +428,7 @@ public final class SierraClient implements AutoCloseable {
          * @throws RefusedException if all nodes reject the login
          */
         public SierraClient connect() {
-            NodeConnector connector =
-                    new NodeConnector(tls, user, password, name, nodes, discovers);
+            NodeConnector connector = NodeConnector.of(tls, user, password, name, nodes, discovers);
             List<NodeAddress> candidates = new ArrayList<>(nodes);
             Collections.rotate(candidates, ThreadLocalRandom.current().nextInt(candidates.size()));
             if (isLazy) {

@@ -3,6 +3,8 @@ package io.sierra.client.test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.client.Appended;
+import io.sierra.client.EventTypes;
+import io.sierra.client.RawEvent;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
@@ -117,6 +119,111 @@ class ClientClusterTest {
             return operator.call("INFO", "commandstats").contains("cmdstat_" + command);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+    }
+
+    @Test
+    void behindALoadBalancer_readsFollowWritesAndDeliveries() throws Exception {
+        try (RealCluster cluster = new RealCluster(directory, NODES, NODES)) {
+            cluster.startAll();
+            try (RespClient operator = cluster.connect(0)) {
+                operator.call(
+                        "ACL",
+                        "SETUSER",
+                        "app",
+                        "on",
+                        ">secret",
+                        "~order-*",
+                        "+@read",
+                        "+@write",
+                        "+@connection",
+                        "+esub",
+                        "-info");
+            }
+            try (FaultyProxy balancer = new FaultyProxy(socketOf(cluster, 0));
+                    SierraClient client =
+                            SierraClient.builder()
+                                    .nodes(balancer.address())
+                                    .login("app", "secret")
+                                    .withoutDiscovery()
+                                    .timeout(Duration.ofMinutes(1))
+                                    .connect()) {
+                TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
+                orders.append("order-a", ExpectedVersion.any(), PLACED);
+                balancer.redirect(socketOf(cluster, 1));
+                assertThat(orders.read("order-a")).hasSize(1);
+                assertThat(hasServed(cluster, 1, "epseq")).isTrue();
+                appendAndRead(client);
+
+                // Another application's event arrives through a subscription on node 2.
+                try (RespClient other = cluster.connect(2)) {
+                    other.call("EAPPEND", "order-b", "Placed");
+                }
+                assertThat(orders.read("order-a")).hasSize(1);
+                TypedEvents<RawEvent> raw = client.store(EventTypes.raw());
+                var _ = raw.read("order-b").stream().count();
+                long barriers = barriersAt(cluster, 1);
+                balancer.redirect(socketOf(cluster, 2));
+                CompletableFuture<Long> seen = new CompletableFuture<>();
+                try (Subscription _ =
+                        raw.follow().stream("order-b", 0)
+                                .start(_ -> seen.complete(raw.read("order-b").stream().count()))) {
+                    assertThat(seen.get(1, TimeUnit.MINUTES)).isOne();
+                }
+                assertThat(barriersAt(cluster, 1)).isGreaterThan(barriers);
+            }
+        }
+    }
+
+    private static long barriersAt(RealCluster cluster, int node) throws IOException {
+        try (RespClient operator = cluster.connect(node)) {
+            String statistics = operator.call("INFO", "commandstats");
+            return Long.parseLong(
+                    statistics.replaceFirst("(?s).*cmdstat_epseq:calls=(\\d+).*", "$1"));
+        }
+    }
+
+    @Test
+    void listedAddressOfAnotherCluster_isUsedOnlyIfThatClusterReplacesTheFirst() throws Exception {
+        try (RealCluster production = new RealCluster(directory.resolve("production"), 2, 2);
+                RealCluster trial = new RealCluster(directory.resolve("trial"), 2, 2)) {
+            production.startAll();
+            trial.startAll();
+            try (FaultyProxy first = new FaultyProxy(socketOf(production, 0));
+                    FaultyProxy second = new FaultyProxy(socketOf(trial, 1))) {
+                second.isDown = true;
+                try (SierraClient client =
+                        SierraClient.builder()
+                                .nodes(first.address(), second.address())
+                                .withoutDiscovery()
+                                .timeout(Duration.ofMinutes(1))
+                                .connect()) {
+                    TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
+                    orders.append("s", ExpectedVersion.empty(), PLACED);
+                    second.isDown = false;
+                    int attempts = second.connections.get();
+                    RealCluster.await(
+                            "the client has seen both clusters",
+                            () -> {
+                                first.cut();
+                                assertThat(orders.read("s")).hasSize(1);
+                                return second.connections.get() > attempts + 2;
+                            });
+
+                    first.isDown = true;
+                    first.cut();
+                    int before = second.connections.get();
+                    CompletableFuture<Appended> waiting =
+                            orders.appendAsync("s", ExpectedVersion.any(), List.of(PLACED));
+                    RealCluster.await(
+                            "the client retries", () -> second.connections.get() > before + 2);
+                    assertThat(waiting).isNotDone();
+
+                    first.redirect(socketOf(trial, 0)); // as after a restore
+                    first.isDown = false;
+                    assertThat(waiting.join().lastVersion()).isZero();
+                }
+            }
         }
     }
 

@@ -15,12 +15,14 @@ import io.sierra.cluster.replica.PartitionTable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Validates, plans and starts an operator's changes to the nodes of the cluster. */
 final class ClusterAdmin implements TopologyAdmin {
@@ -56,6 +58,11 @@ final class ClusterAdmin implements TopologyAdmin {
         this.known = known;
         this.nodes = nodes;
         this.reconcile = reconcile;
+    }
+
+    @Override
+    public @Nullable UUID clusterId() {
+        return nodes.get().clusterId();
     }
 
     @Override

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 record ClusterMap(int reporter, Map<Integer, Node> nodes, Map<Integer, Partition> partitions) {
     static final ClusterMap NONE = new ClusterMap(-1, Map.of(), Map.of());
     private static final Pattern LINE =
-            Pattern.compile("(?m)^cluster_(this_node|node|partition)_?(\\d*):(.*)$");
+            Pattern.compile("(?m)^cluster_(this_node|node|refusal|partition)_?(\\d*):(.*)$");
 
     /** A node. {@code process} tells it from any other server that may answer at its address. */
     record Node(boolean isUp, String address, String process) {}
@@ -41,6 +41,8 @@ record ClusterMap(int reporter, Map<Integer, Node> nodes, Map<Integer, Partition
                                         field(fields, "address")
                                                 + "@"
                                                 + field(fields, "up_since_millis")));
+                // Follows the node's line. The node is fenced, or belongs to another cluster.
+                case "refusal" -> nodes.remove(Integer.valueOf(line.group(2)));
                 case "partition" ->
                         partitions.put(
                                 Integer.valueOf(line.group(2)),

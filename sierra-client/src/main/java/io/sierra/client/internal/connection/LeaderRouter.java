@@ -25,14 +25,10 @@ final class LeaderRouter {
     /** The session that received the last append, by partition. */
     private final AtomicReferenceArray<@Nullable NodeSession> lastUsed;
 
-    /** See {@link ReadBarriers}. */
-    final long[] replies;
-
     private final Map<NodeAddress, NodeSession> sessions = new ConcurrentHashMap<>();
 
     LeaderRouter(NodeDiscovery discovery, RetryingDispatcher dispatcher, int partitions) {
         this.discovery = discovery;
-        this.replies = new long[partitions];
         this.dispatcher = dispatcher;
         this.leaders = new AtomicIntegerArray(partitions);
         this.lastUsed = new AtomicReferenceArray<>(partitions);
@@ -66,22 +62,15 @@ final class LeaderRouter {
         int partition = call.scope % leaders.length();
         List<Integer> voters = discovery.map().votersOf(partition);
         boolean isReplica =
-                voters.stream().map(discovery::addressOf).anyMatch(current.node::equals);
-        return voters.isEmpty() || (isReplica && !current.barriers.isBehind(partition))
+                voters.isEmpty()
+                        || voters.stream().map(discovery::addressOf).anyMatch(current.node::equals);
+        return isReplica && !current.isBehind(partition)
                 ? current
                 : sessionOf(leaders.get(partition), current);
     }
 
-    /** Returns true if a majority of a partition's voters is known to be up. */
-    boolean hasQuorum(int partition) {
-        ClusterMap map = discovery.map();
-        List<Integer> voters = map.votersOf(partition);
-        // The node that reported the map may be cut off from nodes that this client can reach.
-        return 2
-                        * voters.stream()
-                                .filter(node -> map.isUp(node) || discovery.addressOf(node) != null)
-                                .count()
-                > voters.size();
+    int partitions() {
+        return leaders.length();
     }
 
     private NodeSession sessionOf(int leader, NodeSession current) {

@@ -13,6 +13,7 @@ import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -30,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  * @param lastUsed the IP address that last worked, by host name
  * @param discovers false to use only the listed addresses
  * @param processes the server process that must answer at each discovered address
+ * @param members decides which nodes belong to the client's cluster
+ * @param barriers the read barriers of each node
  */
 public record NodeConnector(
         @Nullable SSLContext tls,
@@ -39,7 +42,9 @@ public record NodeConnector(
         UnreachableNodeTracker unreachable,
         Map<String, InetAddress> lastUsed,
         boolean discovers,
-        Map<NodeAddress, String> processes) {
+        Map<NodeAddress, String> processes,
+        ClusterMembers members,
+        ReadBarriers.Registry barriers) {
     static final int TIMEOUT_MILLIS = 3_000;
 
     /** The TCP keepalive time. Shorter than load balancers' idle timeouts (usually minutes). */
@@ -51,7 +56,11 @@ public record NodeConnector(
 
     /** An authenticated connection. {@code index} is the node's index, or -1 if not reported. */
     public record OpenedConnection(
-            RespConnection connection, Socket socket, int partitions, int index) {}
+            RespConnection connection,
+            Socket socket,
+            int partitions,
+            int index,
+            ReadBarriers barriers) {}
 
     /** Thrown if a node permanently rejects the handshake, for example for a wrong password. */
     public static final class LoginRejectedException extends IOException {
@@ -62,22 +71,26 @@ public record NodeConnector(
         }
     }
 
-    public NodeConnector(
+    /** Creates the connector of a client that lists the addresses {@code nodes}. */
+    public static NodeConnector of(
             @Nullable SSLContext tls,
             @Nullable String user,
             String password,
             String name,
             List<NodeAddress> nodes,
             boolean discovers) {
-        this(
+        UnreachableNodeTracker unreachable = new UnreachableNodeTracker(nodes);
+        return new NodeConnector(
                 tls,
                 user,
                 password,
                 name,
-                new UnreachableNodeTracker(nodes),
+                unreachable,
                 new ConcurrentHashMap<>(),
                 discovers,
-                new ConcurrentHashMap<>());
+                new ConcurrentHashMap<>(),
+                new ClusterMembers(nodes, unreachable::isReachable),
+                new ReadBarriers.Registry());
     }
 
     /** Connects and authenticates, allowing {@link #TIMEOUT_MILLIS} for each step. */
@@ -141,12 +154,17 @@ public record NodeConnector(
             RespConnection connection = new RespConnection(socket, secured);
             RespValue hello = hello(connection);
             int partitions = partitionsOf(hello);
-            String process = processes.get(node);
-            if (process != null && !ClusterMap.of(connection, tls != null).isReportedBy(process)) {
+            if (!members.isListed(node)
+                    && !ClusterMap.of(connection, tls != null)
+                            .isReportedBy(processes.getOrDefault(node, ""))) {
                 throw new IOException("the node has restarted, or another server has its address");
             }
+            int index = indexOf(hello);
+            String cluster = index < 0 ? ClusterMembers.STANDALONE : textOf(hello, "cluster_id");
+            members.admit(node, index, cluster, socket);
             socket.setSoTimeout(0);
-            return new OpenedConnection(connection, socket, partitions, indexOf(hello));
+            ReadBarriers ofNode = barriers.of(index, textOf(hello, "peer_id"), partitions);
+            return new OpenedConnection(connection, socket, partitions, index, ofNode);
         } catch (SSLPeerUnverifiedException e) {
             socket.close();
             throw new LoginRejectedException("TLS handshake failed: " + e.getMessage());
@@ -180,6 +198,10 @@ public record NodeConnector(
         return hello.asDictionary().entries().get("node") instanceof RespValue.Int number
                 ? Math.toIntExact(number.value())
                 : -1;
+    }
+
+    private static @Nullable String textOf(RespValue hello, String field) throws IOException {
+        return Objects.toString(hello.asDictionary().entries().get(field), null);
     }
 
     private static int partitionsOf(RespValue hello) throws IOException {

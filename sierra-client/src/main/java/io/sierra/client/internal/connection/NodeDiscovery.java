@@ -6,6 +6,7 @@ import io.sierra.client.resp.RespValue;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -64,6 +65,22 @@ final class NodeDiscovery {
         return address != null ? address : advertised.get(index);
     }
 
+    /**
+     * Returns false if a partition appears to have lost its quorum, so that a read barrier would
+     * fail. Behind a load balancer, the client cannot tell which nodes are down.
+     */
+    boolean hasQuorum(int partition) {
+        ClusterMap known = map;
+        List<Integer> voters = known.votersOf(partition);
+        // The node that reported the map may be cut off from nodes that this client can reach.
+        long up =
+                voters.stream().filter(node -> known.isUp(node) || addressOf(node) != null).count();
+        return connector.members().isLoadBalanced()
+                || (voters.isEmpty()
+                        ? !connector.unreachable().areMostListedNodesUnreachable()
+                        : 2 * up > voters.size());
+    }
+
     void onConnected(NodeAddress address, int index) {
         Map<Integer, NodeAddress> known = listed.contains(address) ? configured : advertised;
         if (index >= 0 && !address.equals(known.get(index))) {
@@ -103,10 +120,11 @@ final class NodeDiscovery {
     }
 
     private void refresh(NodeAddress current) {
-        listed.stream().filter(address -> !configured.containsValue(address)).forEach(this::probe);
-        if (!connector.discovers()
-                || Stream.concat(Stream.of(current), addresses().stream())
-                        .noneMatch(this::fetchMap)) {
+        listed.forEach(this::probe); // also notices if another cluster has taken an address
+        List<NodeAddress> sources = new ArrayList<>(configured.values());
+        sources.add(current);
+        sources.addAll(addresses());
+        if (!connector.discovers() || sources.stream().distinct().noneMatch(this::fetchMap)) {
             return;
         }
         map.partitions().forEach((id, partition) -> dispatcher.onLeader(id, partition.leader()));
@@ -114,7 +132,7 @@ final class NodeDiscovery {
         map.nodes()
                 .forEach((index, node) -> {
                     NodeAddress used = addressOf(index);
-                    if (used != null && !node.isUp()) {
+                    if (used != null && !node.isUp() && !listed.contains(used)) {
                         probe(used);
                     }
                     NodeAddress address =
@@ -163,7 +181,12 @@ final class NodeDiscovery {
                 boolean isPermitted =
                         map.reporter() >= 0
                                 || !(connection.call("EPSEQ", 0) instanceof RespValue.Failed);
-                map = isPermitted ? ClusterMap.of(connection, connector.tls() != null) : map;
+                ClusterMap fetched =
+                        isPermitted ? ClusterMap.of(connection, connector.tls() != null) : map;
+                if (fetched.reporter() >= 0 && !fetched.isUp(fetched.reporter())) {
+                    return false; // a fenced node cannot speak for the cluster
+                }
+                map = fetched;
                 return true;
             }
         } catch (IOException e) {

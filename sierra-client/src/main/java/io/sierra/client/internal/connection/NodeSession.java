@@ -1,7 +1,7 @@
 package io.sierra.client.internal.connection;
 
 import io.sierra.client.internal.Published;
-import io.sierra.client.resp.RespConnection;
+import io.sierra.client.internal.connection.NodeConnector.OpenedConnection;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -9,16 +9,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections to one node: one for reads and up to four for appends. Replies arrive in request
- * order, so an append that waits for a leader election blocks its connection. Appends to other
- * partitions then use another connection.
+ * The connections to one address, which a load balancer may lead to different nodes: one for reads
+ * and up to four for appends. Replies arrive in request order, so an append that waits for a leader
+ * election blocks its connection. Appends to other partitions then use another connection.
  */
 final class NodeSession {
     private static final int APPEND_CONNECTIONS = 4;
     private static final long OVERDUE_NANOS = 100_000_000;
 
     final NodeAddress node;
-    final ReadBarriers barriers;
     private final RetryingDispatcher dispatcher;
 
     /** When the last health check started. Timer thread only. */
@@ -43,9 +42,7 @@ final class NodeSession {
     private final int[] pipelineOf; // connection index by partition, while appends are in flight
     private final int[] appendsInFlight; // number of appends by partition
 
-    NodeSession(NodeAddress node, RetryingDispatcher dispatcher, long[] replies) {
-        int partitions = replies.length;
-        this.barriers = new ReadBarriers(replies);
+    NodeSession(NodeAddress node, RetryingDispatcher dispatcher, int partitions) {
         this.node = node;
         this.dispatcher = dispatcher;
         this.pipelineOf = new int[partitions];
@@ -72,8 +69,13 @@ final class NodeSession {
         return !isClosed() && !isAbandoned && appendsInFlight[keyHash % appendsInFlight.length] > 0;
     }
 
-    List<ReadBarriers.Barrier> barriersBefore(RemoteCall<?> call) {
-        return barriers.before(call, dispatcher::hasQuorum);
+    /** Returns true if a read of the partition is known to need a barrier. */
+    synchronized boolean isBehind(int partition) {
+        return reads != null && reads.isBehind(partition);
+    }
+
+    boolean hasQuorum(int partition) {
+        return dispatcher.hasQuorum(partition);
     }
 
     boolean isClosed() {
@@ -179,7 +181,7 @@ final class NodeSession {
     }
 
     /** Opens a socket connection. Called by the reader thread of a new connection. */
-    RespConnection open() throws IOException {
+    OpenedConnection open() throws IOException {
         return dispatcher.open(node);
     }
 

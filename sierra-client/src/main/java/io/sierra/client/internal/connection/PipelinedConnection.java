@@ -58,11 +58,20 @@ final class PipelinedConnection {
     private boolean isWriterIdle;
 
     /**
-     * A call whose barriers are unanswered, and the calls after it, none of which is buffered yet.
+     * A read that waits for the handshake or its barriers, and the calls after it, none of which is
+     * buffered yet.
      */
     private final Queue<SentCall> held = new ArrayDeque<>();
 
     private @Nullable IOException closeReason;
+
+    /** The barriers of the connected node; null until the connection is open. */
+    @Published private volatile @Nullable ReadBarriers barriers;
+
+    /** The unanswered barriers of the first held call, or null. Written under the lock. */
+    @Published private volatile @Nullable SentBarriers sentBarriers;
+
+    private record SentBarriers(SentCall before, List<ReadBarriers.Barrier> barriers) {}
 
     /** Written by the reader thread. */
     @Published private volatile LastActivity lastActivity = LastActivity.now(/* isReply= */ false);
@@ -71,7 +80,7 @@ final class PipelinedConnection {
     @Published private volatile long lastWriteProgressNanos = System.nanoTime();
 
     /** A call and when it was sent here. The same call may also be on other connections. */
-    private record SentCall(RemoteCall<?> call, long nanos, List<ReadBarriers.Barrier> barriers) {}
+    private record SentCall(RemoteCall<?> call, long nanos) {}
 
     /** When the node last sent data. {@code isReply} is false for the initial handshake. */
     private record LastActivity(long nanos, boolean isReply) {
@@ -98,13 +107,12 @@ final class PipelinedConnection {
      * @param timeoutNanos how long to wait for space in the buffer
      */
     void send(RemoteCall<?> call, long timeoutNanos) {
-        List<ReadBarriers.Barrier> barriers = session.barriersBefore(call);
         IOException ended;
         synchronized (lock) {
             awaitBufferSpace(timeoutNanos);
             ended = closeReason;
             if (ended == null) {
-                SentCall sent = new SentCall(call, System.nanoTime(), barriers);
+                SentCall sent = new SentCall(call, System.nanoTime());
                 inFlight.add(sent);
                 held.add(sent);
                 if (held.size() == 1) {
@@ -139,9 +147,17 @@ final class PipelinedConnection {
     private void release() {
         while (!held.isEmpty()) {
             SentCall next = held.element();
-            if (!next.barriers().isEmpty()) {
-                next.barriers().forEach(barrier -> add(next, barrier.command()));
-                return;
+            if (next.call().needsBarriers) {
+                ReadBarriers ofNode = barriers;
+                if (ofNode == null) {
+                    return; // only the handshake shows which node the connection leads to
+                }
+                List<ReadBarriers.Barrier> needed = ofNode.before(next.call(), session::hasQuorum);
+                if (!needed.isEmpty()) {
+                    sentBarriers = new SentBarriers(next, needed);
+                    needed.forEach(barrier -> add(next, barrier.command()));
+                    return;
+                }
             }
             add(held.remove(), next.call().command);
         }
@@ -165,15 +181,20 @@ final class PipelinedConnection {
 
     private void connectAndRead() {
         try {
-            RespConnection opened = session.open();
+            NodeConnector.OpenedConnection node = session.open();
+            RespConnection opened = node.connection();
             if (!connection.complete(Optional.of(opened))) {
                 opened.close();
                 return;
             }
             lastActivity = LastActivity.now(/* isReply= */ false);
+            synchronized (lock) {
+                barriers = node.barriers();
+                release();
+            }
             start(() -> write(opened), name + "-writer");
             while (true) {
-                readReply(opened.reader());
+                readReply(opened.reader(), node.barriers());
             }
         } catch (IOException e) {
             close(e);
@@ -251,7 +272,7 @@ final class PipelinedConnection {
         }
     }
 
-    private void readReply(RespReader in) throws IOException {
+    private void readReply(RespReader in, ReadBarriers ofNode) throws IOException {
         int kind = in.peek();
         lastActivity = LastActivity.now(/* isReply= */ true); // before the caller can send again
         if (kind == '>') {
@@ -264,10 +285,10 @@ final class PipelinedConnection {
                     "protocol error: received a reply without a pending request");
         }
         RemoteCall<?> call = sent.call();
-        String rejection = readBarriers(sent, in);
+        String rejection = readBarriers(sent, in, ofNode);
         String first = call.readLeadingReplies(in);
         boolean isError = in.peek() == '-';
-        session.barriers.onReply(call);
+        ofNode.onReply(call);
         if (rejection != null) {
             in.skip(); // the reply may be stale
         } else if (isError) {
@@ -295,23 +316,27 @@ final class PipelinedConnection {
      * Consumes the replies to a call's barriers, and sends the call. Returns a barrier's error or
      * null.
      */
-    private @Nullable String readBarriers(SentCall sent, RespReader in) throws IOException {
+    private @Nullable String readBarriers(SentCall sent, RespReader in, ReadBarriers ofNode)
+            throws IOException {
+        SentBarriers pending = sentBarriers;
+        if (pending == null || !pending.before().equals(sent)) {
+            return null;
+        }
         String rejection = null;
-        for (ReadBarriers.Barrier barrier : sent.barriers()) {
+        for (ReadBarriers.Barrier barrier : pending.barriers()) {
             if (in.read() instanceof RespValue.Failed error) {
                 rejection =
                         RetryingDispatcher.isRetryable(error.message())
                                 ? error.message()
                                 : rejection;
             } else {
-                session.barriers.onPassed(barrier);
+                ofNode.onPassed(barrier);
             }
         }
-        if (!sent.barriers().isEmpty()) {
-            synchronized (lock) {
-                add(held.remove(), sent.call().command);
-                release();
-            }
+        synchronized (lock) {
+            sentBarriers = null;
+            add(held.remove(), sent.call().command);
+            release();
         }
         return rejection;
     }
@@ -337,6 +362,11 @@ final class PipelinedConnection {
         for (SentCall sent = inFlight.poll(); sent != null; sent = inFlight.poll()) {
             session.onLost(sent.call(), reason, /* wasSent= */ open.isPresent());
         }
+    }
+
+    boolean isBehind(int partition) {
+        ReadBarriers ofNode = barriers;
+        return ofNode != null && ofNode.isBehind(partition);
     }
 
     boolean isIdle() {

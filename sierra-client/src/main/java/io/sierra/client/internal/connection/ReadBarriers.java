@@ -1,21 +1,51 @@
 package io.sierra.client.internal.connection;
 
 import io.sierra.client.resp.RespConnection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives a client that uses several nodes read-your-writes and monotonic reads. Replies are counted
- * by partition. A session that has missed a reply sends a <em>barrier</em> before its next read of
- * that partition: an {@code EPSEQ}, which makes the node catch up with the leader. Thread-safe.
+ * by partition. A node that has missed a reply gets a <em>barrier</em> before its next read of that
+ * partition: an {@code EPSEQ}, which makes the node catch up with the leader. Thread-safe.
  */
-final class ReadBarriers {
-    /** The replies of all sessions, by partition. Shared, and the lock for {@link #seen}. */
+public final class ReadBarriers {
+    /** The replies of all nodes, by partition. Shared, and the lock for {@link #seen}. */
     private final long[] replies;
 
-    /** By partition, how many of the replies this session's node is known to reflect. */
+    /** By partition, how many of the replies this node is known to reflect. */
     private final long[] seen;
+
+    /** The server's {@code peer_id}, which changes with each start. */
+    private final @Nullable String process;
+
+    private final boolean isStandalone;
+
+    /** Gives all connections to one server process the same barriers, whatever their address. */
+    public static final class Registry {
+        private final Map<Integer, ReadBarriers> byIndex = new HashMap<>();
+        private long[] replies = {};
+
+        Registry() {}
+
+        synchronized ReadBarriers of(int index, @Nullable String process, int partitions) {
+            if (replies.length != partitions) {
+                replies = new long[partitions];
+                byIndex.clear();
+            }
+            ReadBarriers known = byIndex.get(index);
+            if (known == null || !Objects.equals(known.process, process)) {
+                known = new ReadBarriers(replies, process, /* isStandalone= */ index < 0);
+                byIndex.put(index, known);
+            }
+            return known;
+        }
+    }
 
     record Barrier(int partition, long replies) {
         byte[] command() {
@@ -23,14 +53,16 @@ final class ReadBarriers {
         }
     }
 
-    ReadBarriers(long[] replies) {
+    private ReadBarriers(long[] replies, @Nullable String process, boolean isStandalone) {
+        this.process = process;
+        this.isStandalone = isStandalone;
         this.replies = replies;
         this.seen = new long[replies.length];
     }
 
-    /** Returns the barriers that must precede a call on this session. */
+    /** Returns the barriers that must precede a call to this node. */
     List<Barrier> before(RemoteCall<?> call, IntPredicate hasQuorum) {
-        if (!call.needsBarriers) {
+        if (!call.needsBarriers || isStandalone) {
             return List.of();
         }
         synchronized (replies) {
@@ -43,7 +75,7 @@ final class ReadBarriers {
 
     boolean isBehind(int partition) {
         synchronized (replies) {
-            return seen[partition] < replies[partition];
+            return seen[partition % seen.length] < replies[partition % seen.length];
         }
     }
 
@@ -55,13 +87,15 @@ final class ReadBarriers {
 
     /** Counts a reply. Call before the caller can see the reply. */
     void onReply(RemoteCall<?> call) {
+        partitionsOf(call).forEach(this::onReply);
+    }
+
+    /** Counts a reply, or an event that the application is about to receive. */
+    public void onReply(int partition) {
         synchronized (replies) {
-            partitionsOf(call)
-                    .forEach(id -> {
-                        if (seen[id] == replies[id]++) {
-                            seen[id]++;
-                        }
-                    });
+            if (seen[partition] == replies[partition]++) {
+                seen[partition]++;
+            }
         }
     }
 

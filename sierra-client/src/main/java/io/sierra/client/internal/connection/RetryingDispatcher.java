@@ -139,8 +139,7 @@ public final class RetryingDispatcher implements AutoCloseable {
 
     /**
      * Returns the listed addresses, and also the discovered addresses if no listed node is
-     * reachable. With one listed address, a handler thus reads from the node that delivered its
-     * event, or from the leader.
+     * reachable.
      */
     public List<NodeAddress> addresses() {
         return connector.unreachable().isAnyListedNodeReachable() ? nodes : discovery.addresses();
@@ -152,7 +151,7 @@ public final class RetryingDispatcher implements AutoCloseable {
     }
 
     boolean hasQuorum(int partition) {
-        return route.leaders().hasQuorum(partition);
+        return discovery.hasQuorum(partition);
     }
 
     /** Creates a session, which connects on first use. */
@@ -161,7 +160,7 @@ public final class RetryingDispatcher implements AutoCloseable {
     }
 
     private NodeSession newSession(NodeAddress node, LeaderRouter leaders) {
-        NodeSession session = new NodeSession(node, this, leaders.replies);
+        NodeSession session = new NodeSession(node, this, leaders.partitions());
         sessions.add(session);
         if (isClosed()) { // a concurrent close() may have missed the new session
             session.close(new IOException(CLOSED));
@@ -321,7 +320,7 @@ public final class RetryingDispatcher implements AutoCloseable {
         }
     }
 
-    RespConnection open(NodeAddress node) throws IOException {
+    OpenedConnection open(NodeAddress node) throws IOException {
         OpenedConnection opened;
         try {
             opened = connector.open(node);
@@ -335,7 +334,7 @@ public final class RetryingDispatcher implements AutoCloseable {
             connected.join(); // the partition count must be known before any call completes
         }
         onConnected(node, opened.index());
-        return opened.connection();
+        return opened;
     }
 
     void runInBackground(Runnable task) {

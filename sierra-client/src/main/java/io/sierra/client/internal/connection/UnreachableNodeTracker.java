@@ -73,6 +73,14 @@ public final class UnreachableNodeTracker {
         }
     }
 
+    boolean isReachable(NodeAddress listed) {
+        return !findings.reasons().containsKey(listed);
+    }
+
+    boolean areMostListedNodesUnreachable() {
+        return 2 * findings.reasons().size() > nodes.size();
+    }
+
     boolean isAnyListedNodeReachable() {
         return findings.reasons().size() < nodes.size();
     }

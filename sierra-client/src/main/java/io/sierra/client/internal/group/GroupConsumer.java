@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +59,9 @@ final class GroupConsumer {
     /** The outcome that no node has acknowledged yet. It is resent after a reconnect. */
     private @Nullable OutcomeReport unreported;
 
+    /** Receives the partition of each event, so that the handler's reads see the event. */
+    private IntConsumer onDelivery = partition -> {};
+
     GroupConsumer(
             ClientContext context,
             ConsumerGroupSettings settings,
@@ -98,6 +102,7 @@ final class GroupConsumer {
             OpenedConnection opened = context.connector().open(node);
             try (RespConnection connection = opened.connection()) {
                 opened.socket().setSoTimeout(READ_TIMEOUT_MILLIS);
+                onDelivery = opened.barriers()::onReply;
                 work(new ConsumerConnection(connection, context.exceptions(), settings, name));
             }
         } catch (IOException e) {
@@ -163,6 +168,7 @@ final class GroupConsumer {
         if (event == null) { // trimmed, or the node lags; a later claim drops a trimmed entry
             return next -> next.retryAfter(entry, settings.pauseMillisAfter(entry.deliveries()));
         }
+        onDelivery.accept(event.partition());
         List<byte[]> result;
         try {
             result = work.resultOf(event);

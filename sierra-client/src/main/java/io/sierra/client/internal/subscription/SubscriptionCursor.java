@@ -14,6 +14,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 
 /**
  * Delivers a subscription's events and tracks its checkpoints across connections. The
@@ -30,6 +31,9 @@ final class SubscriptionCursor {
     long batch;
 
     private final Consumer<StoredEvent> handler;
+
+    /** Receives the partition of each event before the handler gets the event. */
+    IntConsumer onDelivery = partition -> {};
 
     /** The checkpoints by partition; absent for partitions that start at 0. */
     private final Map<Integer, AnchoredCheckpoint> partitions = new ConcurrentHashMap<>();
@@ -88,6 +92,7 @@ final class SubscriptionCursor {
     }
 
     void deliver(StoredEvent event) {
+        onDelivery.accept(event.partition());
         handler.accept(event);
         if (scope.stream() != null) {
             stream = AnchoredCheckpoint.afterVersion(event.version(), event.id());

@@ -8,9 +8,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class ReadBarriersTest {
-    private final long[] replies = new long[4];
-    private final ReadBarriers leader = new ReadBarriers(replies);
-    private final ReadBarriers follower = new ReadBarriers(replies);
+    private final ReadBarriers.Registry nodes = new ReadBarriers.Registry();
+    private final ReadBarriers leader = nodes.of(0, "a", 4);
+    private final ReadBarriers follower = nodes.of(1, "b", 4);
     private final RemoteCall<RespValue> append = new RemoteCall<>(new byte[0], 6, RespReader::read);
     private final RemoteCall<RespValue> read =
             RemoteCall.read(List.of("EPSCAN"), 2, RespReader::read);
@@ -20,7 +20,7 @@ final class ReadBarriersTest {
     }
 
     @Test
-    void onlyReadsOnAnotherSession_needABarrier() {
+    void onlyReadsOnAnotherNode_needABarrier() {
         leader.onReply(append);
         assertThat(leader.before(read, id -> true)).isEmpty();
         assertThat(follower.before(raw("eget"), id -> true))
@@ -38,6 +38,20 @@ final class ReadBarriersTest {
         follower.onReply(read);
         follower.onPassed(follower.before(read, id -> true).get(0));
         assertThat(follower.before(read, id -> true)).isEmpty();
+    }
+
+    @Test
+    void newConnection_needsABarrier_unlessItLeadsToTheSameProcess() {
+        leader.onReply(append);
+        assertThat(nodes.of(0, "a", 4).before(read, id -> true)).isEmpty();
+        assertThat(nodes.of(0, "restarted", 4).before(read, id -> true)).hasSize(1);
+    }
+
+    @Test
+    void standaloneServer_needsNoBarrier_untilItGrowsIntoACluster() {
+        nodes.of(-1, "c", 4).onReply(append);
+        assertThat(nodes.of(-1, "restarted", 4).before(read, id -> true)).isEmpty();
+        assertThat(follower.before(read, id -> true)).hasSize(1);
     }
 
     @Test

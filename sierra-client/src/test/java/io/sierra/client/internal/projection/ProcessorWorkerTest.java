@@ -178,7 +178,7 @@ class ProcessorWorkerTest {
     private static RetryingDispatcher unusedDispatcher() {
         List<NodeAddress> nodes = List.of(NodeAddress.parse("unused.invalid"));
         NodeConnector connector =
-                new NodeConnector(
+                NodeConnector.of(
                         /* tls= */ null, /* user= */ null, "", "", nodes, /* discovers= */ false);
         return new RetryingDispatcher(
                 nodes,

@@ -4,6 +4,8 @@ import io.sierra.cluster.membership.Capability;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The operator's access to the zones and nodes of a cluster. Thread-safe. An invalid request throws
@@ -17,6 +19,9 @@ public interface TopologyAdmin {
      * @param replicas the target nodes, by partition id
      */
     record Plan(Topology.Step step, List<List<Integer>> replicas) {}
+
+    /** Returns the id of this node's cluster; null until the node has founded or joined one. */
+    @Nullable UUID clusterId();
 
     /** Returns the zone of each node in the cluster status, which is empty if the node has none. */
     Map<Integer, String> zones();

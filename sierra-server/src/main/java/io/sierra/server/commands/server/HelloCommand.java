@@ -1,5 +1,7 @@
 package io.sierra.server.commands.server;
 
+import io.sierra.cluster.Node;
+import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.protocol.internal.Excerpt;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ImmediateCommand;
@@ -11,6 +13,7 @@ import io.sierra.server.info.ServerFacts;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** {@code HELLO [2|3] [AUTH user password] [SETNAME name]}. A rejected HELLO changes nothing. */
@@ -97,7 +100,7 @@ public final class HelloCommand extends ImmediateCommand {
         Session session = client.session();
         RespWriter out = client.reply();
         int node = client.node().index();
-        out.mapHeader(node < 0 ? 9 : 10);
+        out.mapHeader(node < 0 ? 9 : 11);
         out.bulk("server");
         out.bulk("sierradb");
         out.bulk("version");
@@ -119,6 +122,16 @@ public final class HelloCommand extends ImmediateCommand {
         if (node >= 0) {
             out.bulk("node");
             out.integer(node);
+            out.bulk("cluster_id");
+            out.bulk(clusterIdOf(client.node()));
         }
+    }
+
+    /** Returns the id of the cluster that the node serves; empty if it is fenced or has none. */
+    private static String clusterIdOf(Node node) {
+        TopologyAdmin cluster = node.topology();
+        return cluster == null || node.fence() != null
+                ? ""
+                : Objects.toString(cluster.clusterId(), "");
     }
 }

@@ -1,0 +1,108 @@
+package io.sierra.client.internal.connection;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+final class ClusterMembersTest {
+    private static final NodeAddress FIRST = NodeAddress.parse("first.invalid");
+    private static final NodeAddress SECOND = NodeAddress.parse("second.invalid");
+    private static final NodeAddress DISCOVERED = NodeAddress.parse("discovered.invalid");
+    private static final String NO_CLUSTER_YET = "";
+
+    private final Set<NodeAddress> down = new HashSet<>();
+    private final ClusterMembers members =
+            new ClusterMembers(List.of(FIRST, SECOND), address -> !down.contains(address));
+
+    private Socket connect(NodeAddress address, @Nullable String cluster) throws IOException {
+        Socket socket = new Socket();
+        members.admit(address, /* index= */ 0, cluster, socket);
+        return socket;
+    }
+
+    private void assertRejected(NodeAddress address, String cluster) {
+        assertThatThrownBy(() -> connect(address, cluster)).isInstanceOf(IOException.class);
+    }
+
+    @Test
+    void discoveredNode_mustBelongToTheListedCluster() throws IOException {
+        connect(FIRST, "production");
+        connect(DISCOVERED, "production");
+        down.add(FIRST);
+        assertRejected(DISCOVERED, "trial");
+        assertRejected(DISCOVERED, NO_CLUSTER_YET);
+        assertRejected(DISCOVERED, ClusterMembers.STANDALONE);
+    }
+
+    @Test
+    void listedNodeOfAnotherCluster_isRejected_evenAfterTheOwnClusterStops() throws IOException {
+        connect(FIRST, "production");
+        connect(FIRST, NO_CLUSTER_YET); // fenced
+        assertRejected(SECOND, "trial");
+        down.add(FIRST);
+        assertThatThrownBy(() -> connect(SECOND, "trial"))
+                .hasMessageContaining("cluster trial, but this client uses cluster production");
+        connect(SECOND, "production"); // emptied, and joined
+    }
+
+    @Test
+    void fencedOrEmptyNode_doesNotDefineTheCluster() throws IOException {
+        connect(FIRST, NO_CLUSTER_YET);
+        assertRejected(DISCOVERED, NO_CLUSTER_YET);
+        connect(SECOND, "production");
+        assertRejected(FIRST, NO_CLUSTER_YET);
+    }
+
+    @Test
+    void restoredCluster_replacesTheOldCluster_onceNoListedAddressLeadsThere() throws IOException {
+        connect(FIRST, "old");
+        connect(SECOND, "old");
+        Socket survivor = connect(DISCOVERED, "old");
+        assertRejected(FIRST, "restored");
+        assertThat(survivor.isClosed()).isFalse();
+
+        down.add(SECOND);
+        assertThat(connect(FIRST, "restored").isClosed()).isFalse();
+        assertThat(survivor.isClosed()).isTrue();
+        down.add(FIRST);
+        assertRejected(DISCOVERED, "old");
+        assertRejected(SECOND, "old");
+        connect(FIRST, "old"); // the operator has undone the restore
+    }
+
+    @Test
+    void standaloneServer_growsIntoACluster() throws IOException {
+        connect(FIRST, ClusterMembers.STANDALONE);
+        assertRejected(SECOND, "grown");
+        connect(FIRST, "grown");
+        connect(SECOND, "grown");
+        connect(DISCOVERED, "grown");
+    }
+
+    @Test
+    void releaseWithoutClusterIds_mixesWithNewerNodes() throws IOException {
+        connect(FIRST, ClusterMembers.STANDALONE);
+        connect(FIRST, null);
+        connect(DISCOVERED, "production");
+        connect(SECOND, "production");
+        connect(FIRST, null);
+        connect(DISCOVERED, null);
+        assertRejected(DISCOVERED, "trial");
+    }
+
+    @Test
+    void twoNodesAtOneAddress_indicateALoadBalancer() throws IOException {
+        members.admit(FIRST, 0, "production", new Socket());
+        members.admit(SECOND, 1, "production", new Socket());
+        assertThat(members.isLoadBalanced()).isFalse();
+        members.admit(FIRST, 2, "production", new Socket());
+        assertThat(members.isLoadBalanced()).isTrue();
+    }
+}
