@@ -2,7 +2,9 @@ package io.sierra.server.internal;
 
 import io.sierra.cluster.Node;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionUnreachableException;
+import java.io.IOException;
 import java.util.stream.IntStream;
 
 /**
@@ -27,6 +29,19 @@ public final class PartitionEnds {
         int first = unknown(node).findFirst().orElse(-1);
         if (first >= 0) {
             throw new PartitionUnreachableException(first, "no current replica is known");
+        }
+    }
+
+    /**
+     * Like {@link #requireKnown}, but also fails if a partition is offline. Corruption in its first
+     * event leaves a partition with the watermark 0, so that a listing would skip it as empty.
+     */
+    public static void requireAllOnline(Node node) throws IOException {
+        requireKnown(node);
+        for (int id = 0; id < node.partitioning().partitionCount(); id++) {
+            if (node.failureOf(id) instanceof Failure.PartitionFailed failed) {
+                throw new PartitionFailedException(id, failed.reason(), null);
+            }
         }
     }
 }

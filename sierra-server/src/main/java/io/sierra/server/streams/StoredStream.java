@@ -51,7 +51,7 @@ public final class StoredStream {
         if (underDefaultKey.exists()) {
             return underDefaultKey;
         }
-        PartitionEnds.requireKnown(node);
+        PartitionEnds.requireAllOnline(node);
         long[] ends = node.reader().watermarks(node.partitioning());
         for (StreamId name : List.of(underDefaultKey.logId, id)) {
             StreamRange range = new StreamRange(name.utf8(), new byte[0]);

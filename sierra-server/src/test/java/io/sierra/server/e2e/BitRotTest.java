@@ -16,6 +16,8 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -75,6 +77,51 @@ final class BitRotTest {
                 .isInstanceOf(JedisDataException.class)
                 .hasMessageContaining("data.evts at offset 176");
         assertThat(scan(client, 1 - failed)).isNotNull();
+    }
+
+    /** Recovery finds no event before the corruption, so the partition's watermark is 0. */
+    @Test
+    void corruptFirstEvent_makesNoStreamAppearMissing() throws IOException {
+        append(client, "rotten");
+        int failed = node.reader().watermark(0) > 0 ? 0 : 1;
+        String healthy = "";
+        for (int i = 0; node.reader().watermark(1 - failed) == 0; i++) {
+            healthy = "größe-" + i;
+            append(client, healthy);
+        }
+        stop();
+        flip(directory.resolve("buckets/00000/segments/0000000000/data.evts"), 5_000);
+        start();
+        assertThat(node.reader().watermark(failed)).isZero();
+
+        String found = healthy;
+        assertThatThrownBy(() -> client.get(found)).hasMessageStartingWith("WRONGTYPE");
+        assertThat(client.get("__Booksleeve_TieBreak")).isNull();
+        for (String line :
+                List.of(
+                        "GET rotten",
+                        "EXISTS rotten",
+                        "KEYS *",
+                        "SCAN 0",
+                        "DBSIZE",
+                        "ESTREAMS",
+                        "ECOUNT",
+                        "ELATERS",
+                        "XTRIM rotten MAXLEN 0",
+                        "ETRIM rotten KEEP 0",
+                        "EERASE rotten - +",
+                        "XLEN 客户",
+                        "XINFO GROUPS 客户")) {
+            String[] words = line.split(" ", -1);
+            assertThatThrownBy(
+                            () ->
+                                    send(
+                                            client,
+                                            words[0],
+                                            Arrays.copyOfRange(words, 1, words.length)),
+                            line)
+                    .hasMessageStartingWith("CLUSTERDOWN partition " + failed + " is offline");
+        }
     }
 
     /** The background scrub is slowed down, so that it does not find the corruption first. */

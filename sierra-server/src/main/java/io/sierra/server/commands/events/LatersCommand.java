@@ -63,7 +63,7 @@ public final class LatersCommand implements ServerCommand {
 
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
-            PartitionEnds.requireKnown(context.node());
+            PartitionEnds.requireAllOnline(context.node());
             Page page = new Page(this, context);
             PendingDeadline.forEachRecordStream(page.reader, page.ends, prefix, after, page::add);
             out.mapHeader(2);

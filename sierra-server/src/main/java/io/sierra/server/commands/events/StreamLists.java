@@ -29,7 +29,7 @@ public final class StreamLists {
     /** Returns a page of streams, which is empty only if no more streams exist. */
     public static StreamPage page(StreamRange range, long count, ReadContext context)
             throws IOException {
-        PartitionEnds.requireKnown(context.node());
+        PartitionEnds.requireAllOnline(context.node());
         long[] ends = context.reader().watermarks(context.node().partitioning());
         int limit = (int) Math.min(count, MAX_LISTED);
         StreamPage page = list(range, limit, ends, context);
@@ -72,7 +72,7 @@ public final class StreamLists {
     public static EventCounts count(String prefix, EventGrouping by, ReadContext context)
             throws IOException {
         byte[] utf8 = prefix.getBytes(StandardCharsets.UTF_8);
-        PartitionEnds.requireKnown(context.node());
+        PartitionEnds.requireAllOnline(context.node());
         long[] ends = context.reader().watermarks(context.node().partitioning());
         VisibleCounts counts = new VisibleCounts(utf8, context.reader(), ends);
         if ((utf8.length > 0 || counts.subtracts()) && !LongRead.hasOwnThread()) {

@@ -140,8 +140,10 @@ public record StreamOrder(
                             // Catch up first, or the tombstone could miss events that other nodes
                             // acknowledged.
                             Failure unknownEnd = node.awaitLatestEnd(partitionId);
-                            if (unknownEnd != null) {
-                                throw new RefusedException(unknownEnd);
+                            Failure failure =
+                                    unknownEnd == null ? node.failureOf(partitionId) : unknownEnd;
+                            if (failure != null) {
+                                throw new RefusedException(failure);
                             }
                             long watermark = reader.watermark(partitionId);
                             if (trim().holdsDeadlines(reader, watermark)) {

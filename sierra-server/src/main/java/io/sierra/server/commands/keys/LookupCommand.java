@@ -12,7 +12,6 @@ import io.sierra.server.connection.Read;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
-import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.streams.StreamGroups;
@@ -66,18 +65,13 @@ public final class LookupCommand implements ServerCommand {
     }
 
     /**
-     * Libraries send GET when they connect. GET never returns a value, so it replies nil instead of
-     * failing when an offline partition might hide a stream. If a partition is on unreachable
-     * nodes, only {@link #TIE_BREAKER} is exempt from the lookup.
+     * A library that connects must not fail because an offline partition might hold {@link
+     * #TIE_BREAKER}. Every other key is looked up.
      */
     private static boolean skipsGet(StreamId key, Node node) {
-        return hasOfflinePartition(node)
-                && (PartitionEnds.areKnown(node) || key.toString().equals(TIE_BREAKER));
-    }
-
-    private static boolean hasOfflinePartition(Node node) {
-        return IntStream.range(0, node.partitioning().partitionCount())
-                .anyMatch(id -> node.failureOf(id) != null);
+        return key.toString().equals(TIE_BREAKER)
+                && IntStream.range(0, node.partitioning().partitionCount())
+                        .anyMatch(id -> node.failureOf(id) != null);
     }
 
     private record KeyLookup(String command, List<StreamId> streams) implements Read {
