@@ -154,6 +154,14 @@ class ClientClusterTest {
                 assertThat(orders.read("order-a")).hasSize(1);
                 assertThat(hasServed(cluster, 1, "epseq")).isTrue();
                 appendAndRead(client);
+                List<CompletableFuture<? extends List<?>>> reads = new ArrayList<>();
+                for (int i = 0; i < STREAMS; i++) {
+                    orders.append("order-" + i, ExpectedVersion.any(), PLACED);
+                }
+                for (int i = 0; i < STREAMS; i++) { // concurrent reads share their barriers
+                    reads.add(orders.read("order-" + i).listAsync());
+                }
+                assertThat(reads).allSatisfy(read -> assertThat(read.join()).hasSize(2));
 
                 // Another application's event arrives through a subscription on node 2.
                 try (RespClient other = cluster.connect(2)) {

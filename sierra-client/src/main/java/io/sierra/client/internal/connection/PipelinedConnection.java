@@ -9,7 +9,9 @@ import java.net.ProtocolException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
@@ -68,10 +70,11 @@ final class PipelinedConnection {
     /** The barriers of the connected node; null until the connection is open. */
     @Published private volatile @Nullable ReadBarriers barriers;
 
-    /** The unanswered barriers of the first held call, or null. Written under the lock. */
+    /** The unanswered barriers, or null. Written under the lock. */
     @Published private volatile @Nullable SentBarriers sentBarriers;
 
-    private record SentBarriers(SentCall before, List<ReadBarriers.Barrier> barriers) {}
+    /** The barriers of the first {@code calls} held calls, which share one round trip. */
+    private record SentBarriers(SentCall before, int calls, List<ReadBarriers.Barrier> barriers) {}
 
     /** Written by the reader thread. */
     @Published private volatile LastActivity lastActivity = LastActivity.now(/* isReply= */ false);
@@ -152,15 +155,26 @@ final class PipelinedConnection {
                 if (ofNode == null) {
                     return; // only the handshake shows which node the connection leads to
                 }
-                List<ReadBarriers.Barrier> needed = ofNode.before(next.call(), session::hasQuorum);
-                if (!needed.isEmpty()) {
-                    sentBarriers = new SentBarriers(next, needed);
-                    needed.forEach(barrier -> add(next, barrier.command()));
+                if (!ofNode.before(next.call(), session::hasQuorum).isEmpty()
+                        && addBarriers(next, ofNode)) {
                     return;
                 }
             }
             add(held.remove(), next.call().command);
         }
+    }
+
+    /** Buffers the barriers of all held calls. Returns false if they need none. */
+    private boolean addBarriers(SentCall first, ReadBarriers ofNode) {
+        Map<Integer, ReadBarriers.Barrier> needed = new HashMap<>();
+        for (SentCall sent : held) {
+            ofNode.before(sent.call(), session::hasQuorum)
+                    .forEach(barrier -> needed.put(barrier.partition(), barrier));
+        }
+        List<ReadBarriers.Barrier> all = List.copyOf(needed.values());
+        sentBarriers = all.isEmpty() ? null : new SentBarriers(first, held.size(), all);
+        all.forEach(barrier -> add(first, barrier.command()));
+        return !all.isEmpty();
     }
 
     private void add(SentCall sent, byte[] command) {
@@ -323,19 +337,25 @@ final class PipelinedConnection {
             return null;
         }
         String rejection = null;
+        int cleared = pending.calls();
         for (ReadBarriers.Barrier barrier : pending.barriers()) {
-            if (in.read() instanceof RespValue.Failed error) {
-                rejection =
-                        RetryingDispatcher.isRetryable(error.message())
-                                ? error.message()
-                                : rejection;
+            // A user without the permission for barriers would otherwise send one before each read.
+            if (in.read() instanceof RespValue.Failed error && !error.code().equals("NOPERM")) {
+                cleared = 1; // the later calls are checked again
+                if (RetryingDispatcher.isRetryable(error.message())
+                        && ofNode.concerns(barrier, sent.call())) {
+                    rejection = error.message();
+                }
             } else {
                 ofNode.onPassed(barrier);
             }
         }
         synchronized (lock) {
             sentBarriers = null;
-            add(held.remove(), sent.call().command);
+            for (int i = 0; i < cleared; i++) {
+                SentCall next = held.remove();
+                add(next, next.call().command);
+            }
             release();
         }
         return rejection;

@@ -79,6 +79,10 @@ public final class ReadBarriers {
         }
     }
 
+    boolean concerns(Barrier barrier, RemoteCall<?> call) {
+        return partitionsOf(call).anyMatch(id -> id == barrier.partition);
+    }
+
     void onPassed(Barrier barrier) {
         synchronized (replies) {
             seen[barrier.partition] = Math.max(seen[barrier.partition], barrier.replies);
