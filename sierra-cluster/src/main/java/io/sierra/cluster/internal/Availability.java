@@ -17,6 +17,15 @@ public interface Availability {
         return "";
     }
 
+    /** Returns the quorums by partition id; empty if this node is fenced or has no cluster. */
+    default List<Quorum> quorums() {
+        return List.of();
+    }
+
+    default List<DuplicateProcess> duplicates() {
+        return List.of();
+    }
+
     /** Returns the partitions whose local files are not served, because they may be outdated. */
     default List<Integer> unconfirmedReplicas() {
         return List.of();

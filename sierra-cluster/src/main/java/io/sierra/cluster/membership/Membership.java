@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -323,7 +324,7 @@ public final class Membership {
             return Fence.FOREIGN_DATA
                     + "belongs to no cluster: restart that node with an empty data directory";
         }
-        return cluster != null && other != null && !cluster.equals(other)
+        return isForeign(hello)
                 ? Fence.FOREIGN_DATA
                         + "belongs to cluster %s, but this node belongs to cluster %s"
                                 .formatted(other, cluster)
@@ -343,9 +344,27 @@ public final class Membership {
         Peer peer = peers.get(node);
         return peer != null
                 && peer.isCompatible
-                && !lostDisks.contains(node, peer.hello.incarnation())
-                && identity.clusterId() != null
-                && identity.clusterId().equals(peer.hello.clusterId());
+                && isMember(new Member(node, peer.hello.incarnation()), peer.hello);
+    }
+
+    /**
+     * Returns true if the process that has sent a handshake with the member's index is that member:
+     * the process has the member's disk, and that disk belongs to this cluster.
+     */
+    @Internal
+    public boolean isMember(Member member, Hello process) {
+        return identity.clusterId() != null
+                && identity.clusterId().equals(process.clusterId())
+                && member.incarnation() == process.incarnation()
+                && !lostDisks.members().contains(member);
+    }
+
+    /** Returns true if this node and another process belong to different clusters. */
+    @Internal
+    public boolean isForeign(Hello process) {
+        return identity.clusterId() != null
+                && process.clusterId() != null
+                && !identity.clusterId().equals(process.clusterId());
     }
 
     private void updateCompatibility() {
@@ -414,12 +433,18 @@ public final class Membership {
 
     /** Returns the id of an existing cluster that this empty node should join, or null. */
     public @Nullable UUID clusterToJoin() {
+        return clusterToJoin(_ -> true);
+    }
+
+    /** Like {@link #clusterToJoin()}, but considers only the nodes that match. */
+    @Internal
+    public @Nullable UUID clusterToJoin(IntPredicate nodes) {
         if (identity.clusterId() != null || !isEmpty) {
             return null;
         }
-        return peers.values().stream()
-                .filter(peer -> peer.isCompatible)
-                .map(peer -> peer.hello.clusterId())
+        return peers.entrySet().stream()
+                .filter(peer -> peer.getValue().isCompatible && nodes.test(peer.getKey()))
+                .map(peer -> peer.getValue().hello.clusterId())
                 .filter(id -> id != null)
                 .findFirst()
                 .orElse(null);

@@ -74,6 +74,9 @@ public final class PartitionReplica {
 
     private boolean isFenced;
 
+    /** Whether the election timeout has passed on a replica that cannot run a pre-vote. */
+    private boolean isLeaderSilent;
+
     /** Extra election timeout that applies while the leader is idle. */
     private long idleAllowance;
 
@@ -128,9 +131,9 @@ public final class PartitionReplica {
         return leader;
     }
 
-    /** Returns the leader; null if unknown or while this replica runs a pre-vote. */
+    /** Returns the leader; null if unknown, or if the election timeout has passed. */
     public @Nullable Member heardLeader() {
-        return role instanceof ReplicaRole.Probing ? null : leader;
+        return role instanceof ReplicaRole.Probing || isLeaderSilent ? null : leader;
     }
 
     public boolean isLeading() {
@@ -428,6 +431,7 @@ public final class PartitionReplica {
             boolean isVoter =
                     configuration.voters().contains(self) && log.configurationIndex() >= leftOutAt;
             boolean isDormant = dormancy.isAllowed() && !isVoter;
+            isLeaderSilent = !(role instanceof LeaderState);
             deadline =
                     clock.now()
                             + (isDormant ? Dormancy.HEARTBEAT_MILLIS : clock.times().election());
@@ -793,6 +797,7 @@ public final class PartitionReplica {
         LeaderState leading = new LeaderState(log, clock);
         role = leading;
         leader = self;
+        isLeaderSilent = false;
         leaderCommitIndex = 0; // a recovered log may be shorter (M6)
         transfer.onElected(leading);
         reconfigurer.setMembers(leading);
@@ -890,6 +895,7 @@ public final class PartitionReplica {
             role = new ReplicaRole.Follower();
         }
         leader = newLeader;
+        isLeaderSilent = false;
         deadline = clock.now() + timeoutMillis;
         if (hasLed) {
             reconfigurer.onStoppedLeading();

@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** This node's view of all partitions, from local replicas and leaders' metadata. Thread-safe. */
@@ -47,9 +48,12 @@ public final class KnownPartitions {
 
     @Published private volatile IntPredicate isAssigned = _ -> true;
 
+    /** Set before other threads use this object. */
+    private LongSupplier nanoClock = System::nanoTime;
+
     private enum Source {
         LEADER,
-        /** A voter that hears no leader. */
+        /** A voter that hears no leader, or a leader that has since left. */
         VOTER,
         /** No replica has sent metadata within the timeout. */
         EXPIRED
@@ -66,6 +70,12 @@ public final class KnownPartitions {
                             || reported.confirmedIndex() >= metadata.confirmedIndex();
             return new ReceivedMetadata(isNewer ? reported : metadata, nowNanos, Source.LEADER);
         }
+
+        ReceivedMetadata without(int node) {
+            return source == Source.LEADER && metadata.leader() == node
+                    ? new ReceivedMetadata(metadata, nanos, Source.VOTER)
+                    : this;
+        }
     }
 
     public KnownPartitions(Member self, PartitionTable table, int partitionCount) {
@@ -74,6 +84,12 @@ public final class KnownPartitions {
         this.received = new AtomicReferenceArray<>(partitionCount);
         this.ends = new AtomicLongArray(partitionCount);
         this.downNodes = new AtomicIntegerArray(Terms.MAX_NODES);
+    }
+
+    /** Replaces the monotonic clock. Call before messages arrive. */
+    @Internal
+    public void useClock(LongSupplier clock) {
+        nanoClock = clock;
     }
 
     void beginIncarnation(Member member) {
@@ -110,7 +126,7 @@ public final class KnownPartitions {
         PartitionMetadata reported = metadataOf(partitionId);
         long reportedIndex =
                 reported == null ? removalIndex(partitionId, view) : reported.configurationIndex();
-        if (view.conflict() != null) {
+        if (view.conflict() != null || (reported != null && supersedes(reported, view))) {
             return false;
         }
         if (view.voters().contains(self)) {
@@ -120,6 +136,16 @@ public final class KnownPartitions {
         // An uncommitted configuration does not remove any node yet.
         return view.confirmedIndex() < view.configurationIndex()
                 && reportedIndex < view.configurationIndex();
+    }
+
+    /**
+     * Returns true if the local configuration is uncommitted, and the log has continued without
+     * this node. The index of such a configuration may exceed the index of the committed one.
+     */
+    private static boolean supersedes(PartitionMetadata reported, PartitionView view) {
+        return view.confirmedIndex() < view.configurationIndex()
+                && (reported.term() > view.term()
+                        || reported.confirmedIndex() >= view.configurationIndex());
     }
 
     /**
@@ -226,6 +252,13 @@ public final class KnownPartitions {
                 || isInConflict(partitionId);
     }
 
+    /** Returns true if a replica on another node has sent metadata recently. */
+    @Internal
+    public boolean isReported(int partitionId) {
+        ReceivedMetadata last = received.get(partitionId);
+        return last != null && last.source != Source.EXPIRED;
+    }
+
     /** Returns true if the local log has committed events that the other replicas lack. */
     public boolean isInConflict(int partitionId) {
         return table.viewOf(partitionId).conflict() != null;
@@ -261,7 +294,8 @@ public final class KnownPartitions {
             return leader == null ? PartitionTable.NOBODY : leader.node();
         }
         ReceivedMetadata last = received.get(partitionId);
-        boolean isRecent = last != null && System.nanoTime() - last.nanos < METADATA_TIMEOUT_NANOS;
+        boolean isRecent =
+                last != null && nanoClock.getAsLong() - last.nanos < METADATA_TIMEOUT_NANOS;
         return isRecent ? leaderOf(partitionId) : PartitionTable.NOBODY;
     }
 
@@ -341,7 +375,7 @@ public final class KnownPartitions {
     boolean onMetadata(PartitionMetadata reported) {
         int partitionId = reported.partitionId();
         int before = leaderOf(partitionId);
-        long now = System.nanoTime();
+        long now = nanoClock.getAsLong();
         ReceivedMetadata replaced =
                 received.getAndUpdate(
                         partitionId,
@@ -366,7 +400,7 @@ public final class KnownPartitions {
                 < Math.max(view.configurationIndex(), removalIndex(id, view))) {
             return;
         }
-        long now = System.nanoTime();
+        long now = nanoClock.getAsLong();
         received.updateAndGet(
                 id,
                 last -> {
@@ -409,6 +443,10 @@ public final class KnownPartitions {
     void onNode(int node, boolean isUp) {
         int state = isUp ? 0 : 1;
         if (downNodes.getAndSet(node, state) != state) {
+            // The next process with this index has not inherited the leaderships.
+            for (int id = 0; !isUp && id < received.length(); id++) {
+                received.updateAndGet(id, last -> last == null ? null : last.without(node));
+            }
             version.incrementAndGet();
         }
     }

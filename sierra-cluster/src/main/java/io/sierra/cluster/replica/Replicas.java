@@ -49,7 +49,8 @@ public final class Replicas {
     }
 
     /** Creates replicas that use the given monotonic clock. */
-    Replicas(
+    @Internal
+    public Replicas(
             Partitioning partitioning,
             List<Bucket> buckets,
             int threads,

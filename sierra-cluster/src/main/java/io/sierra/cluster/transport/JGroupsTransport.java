@@ -2,6 +2,7 @@ package io.sierra.cluster.transport;
 
 import io.sierra.cluster.ClusterOptions;
 import io.sierra.cluster.transport.PeerLink.Hello;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -99,6 +100,15 @@ public final class JGroupsTransport implements PeerTransport {
         Started current = started;
         if (current != null) {
             current.peers().announce(hello);
+        }
+    }
+
+    @Internal
+    @Override
+    public void select(int node, long incarnation) {
+        Started current = started;
+        if (current != null) {
+            current.peers().select(new PeerId(node, incarnation));
         }
     }
 

@@ -25,7 +25,7 @@ final class PeerLink {
         /** Sends a frame, and returns once it has been written or dropped. */
         void send(PeerLink link, byte[] array, int length);
 
-        /** Handles a new handshake; returns false if the process is not accepted as its node. */
+        /** Handles a new handshake; returns false if the link is closed. */
         boolean onHello(PeerLink link, byte[] hello);
 
         void onMessage(PeerLink link, byte[] message);
@@ -106,11 +106,6 @@ final class PeerLink {
 
     PeerId id() {
         return id;
-    }
-
-    /** Returns true if a handshake of the peer has ever been accepted. */
-    boolean hasSaidHello() {
-        return received != 0;
     }
 
     /** Returns true if no frame has arrived for the given time. */
@@ -231,7 +226,7 @@ final class PeerLink {
     }
 
     /** Returns true only once, to log a single warning per peer. Call within {@link #receive}. */
-    boolean isFirstWarning() {
+    private boolean isFirstWarning() {
         boolean first = !hasWarned;
         hasWarned = true;
         return first;

@@ -5,6 +5,7 @@ import static io.sierra.cluster.partition.Terms.MAX_NODES;
 import io.sierra.cluster.transport.PeerLink.Hello;
 import io.sierra.storage.concurrent.Published;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the link to each live node. JGroups reports processes, and a process represents its node
- * once its handshake arrives. If a quick restart leaves two processes, the newer one wins.
+ * Tracks the link to each live process. The listener learns of a process once its handshake
+ * arrives, and selects the process that represents each node.
  *
  * <p>A link opens on the first contact, and closes once the process is outside the JGroups view and
  * is not heard either. A view needs agreement within timeouts, so starved nodes and nodes that
@@ -53,6 +54,11 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
     private final AtomicReferenceArray<PeerLink> activeLinks;
 
     @Published private volatile Hello hello;
+
+    /** The links whose handshakes the listener has received, with their physical addresses. */
+    private final Map<PeerLink, Object> greeted = new LinkedHashMap<>();
+
+    private boolean hasSelected;
     private boolean closed;
     private List<Address> viewMembers = List.of();
     private boolean isReviewScheduled;
@@ -81,7 +87,7 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
         if (!links.containsKey(address)
                 && PeerId.of(address).node() < MAX_NODES
                 && transport.isConnectedTo(address)) {
-            review(List.of(address));
+            review(List.of(address), /* isTimer= */ false);
         }
     }
 
@@ -93,6 +99,15 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
     void announce(Hello newHello) {
         hello = newHello;
         links.values().forEach(PeerLink::resendHello);
+    }
+
+    /** See {@link PeerTransport#select}. */
+    synchronized void select(PeerId id) {
+        hasSelected = true;
+        PeerLink link = links.get(id.toAddress());
+        if (!closed && greeted.containsKey(link)) {
+            activeLinks.set(id.node(), link);
+        }
     }
 
     /** Sends a message to a node; returns false if it was dropped. Thread-safe. */
@@ -117,48 +132,38 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
     public synchronized void viewAccepted(View view) {
         LOG.debug("view {}", view);
         viewMembers = view.getMembers();
-        review(viewMembers);
+        review(viewMembers, /* isTimer= */ false);
     }
 
     /** Closes the links that are lost, and opens the missing links to the given processes. */
-    private synchronized void review(List<Address> processes) {
+    private synchronized void review(List<Address> processes, boolean isTimer) {
         if (closed) {
             return;
         }
         links.values().stream().filter(this::isLost).toList().forEach(this::closeLink);
-        for (PeerLink link : links.values()) {
-            if (isNeededAgain(link)) {
-                link.close();
-                openLink(link.address());
-            }
-        }
         for (Address address : processes) {
             if (!links.containsKey(address) && !address.equals(self.toAddress())) {
                 openLink(address);
             }
+        }
+        if (isTimer) {
+            isReviewScheduled = false;
         }
         if (!isReviewScheduled && !viewMembers.containsAll(links.keySet())) {
             isReviewScheduled = true;
             var _ =
                     transport
                             .getTimer()
-                            .schedule(this::reviewAgain, REVIEW_MILLIS, TimeUnit.MILLISECONDS);
+                            .schedule(
+                                    () -> review(List.of(), /* isTimer= */ true),
+                                    REVIEW_MILLIS,
+                                    TimeUnit.MILLISECONDS);
         }
-    }
-
-    private synchronized void reviewAgain() {
-        isReviewScheduled = false;
-        review(List.of());
     }
 
     private boolean isLost(PeerLink link) {
         return !viewMembers.contains(link.address())
                 && (!isConnected(link) || link.isSilentFor(SILENCE_TIMEOUT));
-    }
-
-    /** Returns true if a newer process replaced this link's process and has since left. */
-    private boolean isNeededAgain(PeerLink link) {
-        return link.hasSaidHello() && activeLinks.get(link.id().node()) == null;
     }
 
     private void openLink(Address address) {
@@ -180,10 +185,16 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
         link.close();
         transport.closeUnusedLater();
         PeerId id = link.id();
-        if (activeLinks.compareAndSet(id.node(), link, null)) {
+        if (greeted.remove(link) != null) {
+            List<PeerLink> others = greetedLinksOf(id.node());
+            activeLinks.compareAndSet(id.node(), link, others.isEmpty() ? null : others.getLast());
             LOG.debug("node {} disconnected", id.node());
             listener.onGone(id.node(), id.incarnation());
         }
+    }
+
+    private List<PeerLink> greetedLinksOf(int node) {
+        return greeted.keySet().stream().filter(link -> link.id().node() == node).toList();
     }
 
     @Override
@@ -207,35 +218,23 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
     @Override
     public synchronized boolean onHello(PeerLink link, byte[] content) {
         PeerId id = link.id();
-        if (closed || link.isClosed() || !isAcceptable(link)) {
+        if (closed || link.isClosed()) {
             return false;
         }
-        PeerLink before = activeLinks.getAndSet(id.node(), link);
-        if (before != link) {
-            if (before != null) {
-                listener.onGone(id.node(), before.id().incarnation());
+        if (!greeted.containsKey(link)) {
+            Object address = physicalAddressOf(link);
+            // Only one process can listen at an address, so its predecessor there has exited.
+            greetedLinksOf(id.node()).stream()
+                    .filter(other -> address != null && address.equals(greeted.get(other)))
+                    .forEach(this::closeLink);
+            greeted.put(link, address);
+            if (!hasSelected || activeLinks.get(id.node()) == null) {
+                activeLinks.set(id.node(), link);
             }
-            LOG.debug("node {} connected from {}", id.node(), physicalAddressOf(link));
+            LOG.debug("node {} connected from {}", id.node(), address);
         }
         listener.onHello(id.node(), id.incarnation(), content);
         return true;
-    }
-
-    private boolean isAcceptable(PeerLink link) {
-        PeerId id = link.id();
-        PeerLink other = activeLinks.get(id.node());
-        boolean earlier = other != null && other.id().incarnation() > id.incarnation();
-        if (!earlier && id.node() != self.node()) {
-            return true;
-        }
-        if (link.isFirstWarning()) {
-            LOG.warn(
-                    "more than one node has the index {}; ignoring the node at {}: give each node"
-                            + " its own node.index",
-                    id.node(),
-                    physicalAddressOf(link));
-        }
-        return false;
     }
 
     private Object physicalAddressOf(PeerLink link) {
@@ -244,10 +243,7 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtoco
 
     @Override
     public void onMessage(PeerLink link, byte[] message) {
-        PeerId id = link.id();
-        if (activeLinks.get(id.node()) == link) {
-            listener.onMessage(id.node(), id.incarnation(), message);
-        }
+        listener.onMessage(link.id().node(), link.id().incarnation(), message);
     }
 
     @Override

@@ -1,12 +1,16 @@
 package io.sierra.cluster.transport;
 
+import io.sierra.protocol.internal.Internal;
 import java.io.IOException;
 
 /** Carries messages between nodes. A message may be lost, duplicated, reordered or minutes late. */
 public interface PeerTransport extends AutoCloseable {
     /** Receives messages on transport threads, so it must only queue them and return. */
     interface Listener {
-        /** Receives a node's new or changed handshake; each restart changes the incarnation. */
+        /**
+         * Receives a process's new or changed handshake; each restart changes the incarnation.
+         * Several processes may have the same index, even the index of this node.
+         */
         void onHello(int node, long incarnation, byte[] hello);
 
         /** Receives a message from a node whose handshake has arrived. */
@@ -23,7 +27,7 @@ public interface PeerTransport extends AutoCloseable {
         @Deprecated
         default void onDoubt(int node) {}
 
-        /** Called when a node has left the group. The node may nevertheless be alive. */
+        /** Called when a process has left the group. The process may nevertheless be alive. */
         void onGone(int node, long incarnation);
     }
 
@@ -32,6 +36,13 @@ public interface PeerTransport extends AutoCloseable {
 
     /** Sets the handshake that this node sends to current and future peers. */
     void announce(byte[] hello);
+
+    /**
+     * Sends a node's messages to one of the processes that have its index. Until the first call,
+     * the process that connected last receives the messages.
+     */
+    @Internal
+    default void select(int node, long incarnation) {}
 
     /**
      * Queues a message for a node. Never blocks; callable from any thread, including listeners.

@@ -10,6 +10,7 @@ import io.sierra.cluster.membership.internal.Topology;
 import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.cluster.membership.internal.TopologyAgreement;
 import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.cluster.remote.KnownPartitions;
 import io.sierra.cluster.replica.PartitionTable;
 import java.io.IOException;
@@ -91,16 +92,11 @@ final class ClusterAdmin implements TopologyAdmin {
 
     @Override
     public void remove(int node) throws IOException {
-        Future<Boolean> isRemoved =
-                thread.call(() -> {
-                    topology.apply(topologyWithout(node));
-                    reconcile.run();
-                    return topology.outcomeOfRemoval(node);
-                });
+        Future<Boolean> isRemoved = beginRemoval(node);
         try {
             if (!isRemoved.get(REMOVAL_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new IOException(
-                        "node %d was not removed, because of a concurrent change of the cluster: repeat the command"
+                        "another change of the cluster has superseded the removal of node %d: repeat the command"
                                 .formatted(node));
             }
         } catch (ExecutionException | TimeoutException e) {
@@ -114,6 +110,15 @@ final class ClusterAdmin implements TopologyAdmin {
         }
     }
 
+    /** Starts a removal; see {@link TopologyAgreement#outcomeOfRemoval}. */
+    Future<Boolean> beginRemoval(int node) throws IOException {
+        return thread.call(() -> {
+            topology.apply(topologyWithout(node));
+            reconcile.run();
+            return topology.outcomeOfRemoval(node);
+        });
+    }
+
     private Plan planOf(Topology planned) {
         Placement placement = Placement.of(partitionCount, planned);
         return new Plan(
@@ -121,7 +126,15 @@ final class ClusterAdmin implements TopologyAdmin {
                 IntStream.range(0, partitionCount).mapToObj(placement::replicasOf).toList());
     }
 
+    private void checkNotFenced() throws IOException {
+        Fence fence = nodes.get().fence();
+        if (fence != null) {
+            throw new IOException("this node is fenced: " + fence.reason());
+        }
+    }
+
     private Topology topologyWithout(int node) throws IOException {
+        checkNotFenced();
         List<List<Integer>> voters =
                 IntStream.range(0, partitionCount)
                         .mapToObj(
@@ -146,6 +159,7 @@ final class ClusterAdmin implements TopologyAdmin {
     /** Throws if the cluster cannot be resized. Call on the {@link ClusterThread}. */
     void checkResize(int nodeCount) throws IOException {
         Topology.checkNodeCount(nodeCount);
+        checkNotFenced();
 
         if (nodeCount < options.replicationFactor()) {
             throw new IllegalArgumentException(

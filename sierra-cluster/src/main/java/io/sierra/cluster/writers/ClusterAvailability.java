@@ -1,11 +1,15 @@
 package io.sierra.cluster.writers;
 
 import io.sierra.cluster.internal.Availability;
+import io.sierra.cluster.internal.DuplicateProcess;
+import io.sierra.cluster.internal.Quorum;
 import io.sierra.cluster.remote.KnownPartitions;
 import io.sierra.cluster.replica.PartitionView;
 import io.sierra.storage.EventStore;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,6 +23,8 @@ final class ClusterAvailability implements Availability {
     private final ClusterConnectivity connectivity;
     private final BrokenLinkDetector links;
     private final BooleanSupplier isStalled;
+    private final QuorumTracker quorums;
+    private final Supplier<MembershipSnapshot> snapshot;
     private final CatchUpTracker catchUp;
     private final FlappingDetector flapping = new FlappingDetector();
     private final WaitReporter waits;
@@ -34,7 +40,12 @@ final class ClusterAvailability implements Availability {
             ClusterConnectivity connectivity,
             BrokenLinkDetector links,
             ReadIndexClient readIndex,
-            BooleanSupplier isStalled) {
+            BooleanSupplier isStalled,
+            QuorumTracker quorums,
+            Supplier<MembershipSnapshot> snapshot,
+            LongSupplier nanoClock) {
+        this.quorums = quorums;
+        this.snapshot = snapshot;
         this.store = store;
         this.known = known;
         this.connectivity = connectivity;
@@ -44,15 +55,16 @@ final class ClusterAvailability implements Availability {
         this.waits =
                 new WaitReporter(
                         connectivity::hears,
+                        id -> quorums.quorumOf(id, snapshot.get().running()),
                         (level, text) -> LOG.atLevel(level).log(text),
-                        System.nanoTime());
+                        nanoClock.getAsLong());
         this.catchUp =
                 new CatchUpTracker(
                         store.partitioning().partitionCount(),
                         connectivity::hearsLeader,
                         id -> known.isHere(id) ? known.viewOf(id) : PartitionView.UNKNOWN,
                         readIndex::find,
-                        System::nanoTime);
+                        nanoClock);
     }
 
     /**
@@ -90,6 +102,19 @@ final class ClusterAvailability implements Availability {
     @Override
     public String brokenLink() {
         return links.problem();
+    }
+
+    @Override
+    public List<Quorum> quorums() {
+        MembershipSnapshot nodes = snapshot.get();
+        return nodes.clusterId() == null || nodes.fence() != null
+                ? List.of()
+                : partitions().mapToObj(id -> quorums.quorumOf(id, nodes.running())).toList();
+    }
+
+    @Override
+    public List<DuplicateProcess> duplicates() {
+        return snapshot.get().duplicates();
     }
 
     @Override

@@ -32,6 +32,7 @@ import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -40,7 +41,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -108,8 +108,10 @@ final class ClusterManager {
     private final Admission admission;
     private final MembershipReporter reporter;
     private final ClusterAdmin admin;
-    private final long startedAtNanos = System.nanoTime();
-    private final ClusterThread thread = new ClusterThread();
+    private final PeerProcesses processes;
+    private final NodeRuntime runtime;
+    private final long startedAtNanos;
+    private final ClusterThread thread;
 
     /** Whether the store had no events at startup. */
     private final boolean isEmpty;
@@ -129,7 +131,10 @@ final class ClusterManager {
     /** Tick until which all partition metadata is resent at short intervals. */
     private int metadataUntil;
 
-    private long metadataDueNanos = startedAtNanos;
+    private long metadataDueNanos;
+
+    /** The partitions whose local replicas cannot store entries. */
+    private Set<Integer> offline = Set.of();
 
     private Consumer<Hello.Layout> onOtherLayout = _ -> {};
 
@@ -147,7 +152,8 @@ final class ClusterManager {
             HeartbeatMonitor heartbeats,
             NodeHealthMonitor health,
             ReplicationLagTracker lags,
-            ClockSkewEstimator clocks) {}
+            ClockSkewEstimator clocks,
+            QuorumTracker quorums) {}
 
     /** Restores the persisted membership state. The thread starts with the first task. */
     ClusterManager(
@@ -157,8 +163,13 @@ final class ClusterManager {
             EventStore store,
             Device device,
             Hello.Layout layout,
-            Components components)
+            Components components,
+            NodeRuntime runtime)
             throws IOException {
+        this.runtime = runtime;
+        this.thread = runtime.thread();
+        this.startedAtNanos = runtime.nanoTime();
+        this.metadataDueNanos = startedAtNanos;
         this.options = options;
         this.store = store;
         this.device = device;
@@ -191,7 +202,7 @@ final class ClusterManager {
                         device,
                         new FeaturePeers(),
                         options.patience().dividedBy(2),
-                        System::nanoTime);
+                        runtime.nanoClock());
         this.topology = new TopologyAgreement(membership, device, zone);
         this.partitions =
                 new PartitionScanner(
@@ -199,7 +210,8 @@ final class ClusterManager {
                         partitioning.partitionCount(),
                         table,
                         known,
-                        components.lags);
+                        components.lags,
+                        startedAtNanos);
         this.handshakes =
                 new Handshakes(
                         options,
@@ -210,10 +222,15 @@ final class ClusterManager {
                         topology,
                         replicas,
                         remote.releases(),
-                        transport);
+                        transport,
+                        runtime.clock().millis());
+        this.processes =
+                new PeerProcesses(membership, components.quorums::votesOf, runtime.nanoClock());
         this.admission =
                 new Admission(
                         membership,
+                        processes,
+                        components.quorums,
                         replicas,
                         /* isRecovered= */ ClusterSize.isStored(device),
                         this::onAdmissionChanged);
@@ -238,7 +255,6 @@ final class ClusterManager {
                         this::nodes,
                         this::reconcile);
         membership.onLostDisks(LostDisks.read(device));
-        admission.updateFence();
         if (identity.clusterId() != null || !isEmpty) {
             features.onStore();
         }
@@ -246,6 +262,7 @@ final class ClusterManager {
             logResize(resize);
         }
         handshakes.announce();
+        updateAdmission();
         this.nodes = snapshotNodes();
         known.removed().load(device, identity.clusterId());
         known.assignBy(this::isAssigned);
@@ -297,7 +314,7 @@ final class ClusterManager {
         }
         boolean isStarting =
                 refusal.equals(ProtocolAgreement.NOT_JOINED)
-                        || System.nanoTime() - startedAtNanos < options.patience().toNanos();
+                        || runtime.nanoTime() - startedAtNanos < options.patience().toNanos();
         return refusal.isUnconfirmed() && isStarting
                 ? new Failure.NoLeader(partitionId)
                 : new Failure.InvalidArgument(refusal.message());
@@ -369,7 +386,15 @@ final class ClusterManager {
     void onHello(int node, long incarnation, byte[] hello) {
         thread.execute(() -> {
             try {
-                handleHello(node, incarnation, topology.decode(node, hello));
+                Hello decoded = Hello.decode(hello);
+                processes.onHello(
+                        node,
+                        incarnation,
+                        hello,
+                        decoded,
+                        TopologyAgreement.reportIn(hello, decoded));
+                link(node);
+                reconcileMembership();
             } catch (IOException e) {
                 LOG.warn("cannot decode the handshake of node {}: {}", node, e.toString());
             }
@@ -378,16 +403,8 @@ final class ClusterManager {
 
     void onGone(int node, long incarnation) {
         thread.execute(() -> {
-            membership.onGone(node, incarnation);
-            if (!membership.isUp(node)) {
-                LOG.info("node {} left the cluster", node);
-                targets.invalidate();
-                components.lags.set(node, ReplicationLagTracker.UNKNOWN);
-                components.heartbeats.onGone(node);
-                replicas.onNodeGone(node);
-                remote.onNode(node, /* isUp= */ false);
-                components.router.onGone(node);
-            }
+            processes.onGone(node, incarnation);
+            link(node);
         });
     }
 
@@ -413,7 +430,7 @@ final class ClusterManager {
 
     private void onTick() {
         try {
-            long now = System.nanoTime();
+            long now = runtime.nanoTime();
             components.router.onTick(now);
             components.visibility.onTick(now);
             components.readIndex.onTick(now);
@@ -479,6 +496,9 @@ final class ClusterManager {
                 replicas.isOverloaded());
 
         boolean isSteady = !partitions.scanIfChanged(now);
+        components.quorums.onTick(now);
+        offline = offlinePartitions();
+        processes.contested().forEach(this::link);
         reconcileMembership();
         targets.update();
         components.availability.onTick(now, nodes, isSteady);
@@ -489,13 +509,23 @@ final class ClusterManager {
                 .forEach(found -> components.readIndex.find(found.partition(), (_, _) -> {}));
     }
 
+    private Set<Integer> offlinePartitions() {
+        Set<Integer> found = new TreeSet<>();
+        for (int id = 0; id < partitioning.partitionCount(); id++) {
+            if (store.failureOf(id) != null || isStalled(id) || known.isInConflict(id)) {
+                found.add(id);
+            }
+        }
+        return found;
+    }
+
     private boolean isStalled(int partitionId) {
         return replicas.stallOf(partitioning.bucketOf(partitionId), options.patience()) != null;
     }
 
     private void broadcastChanges() {
         isBroadcastDue.set(false);
-        remote.broadcastDue(System.nanoTime());
+        remote.broadcastDue(runtime.nanoTime());
     }
 
     // ---- Membership
@@ -510,6 +540,34 @@ final class ClusterManager {
         return new Wanted(nodes, options.copiesOn(nodes));
     }
 
+    /** Passes the process that now represents a node to the membership and the transport. */
+    private void link(int node) {
+        PeerProcess before = processes.chosen(node);
+        PeerProcess next = node == options.nodeIndex() ? null : processes.choose(node);
+        if (before != null && (next == null || next.id() != before.id())) {
+            handleGone(node, before.id());
+        }
+        if (next != null && !next.equals(before)) {
+            transport.select(node, next.id());
+            try {
+                handleHello(node, next.id(), topology.decode(node, next.handshake()));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e); // the handshake has been decoded before
+            }
+        }
+    }
+
+    private void handleGone(int node, long incarnation) {
+        LOG.info("node {} left the cluster", node);
+        membership.onGone(node, incarnation);
+        admission.admit(node);
+        targets.invalidate();
+        components.lags.set(node, ReplicationLagTracker.UNKNOWN);
+        components.heartbeats.onGone(node);
+        replicas.onNodeGone(node);
+        components.router.onGone(node);
+    }
+
     private void handleHello(int node, long incarnation, Hello hello) {
         boolean isNew = !membership.isUp(node);
         if (isNew || hello.changesTargets(membership.helloOf(node))) {
@@ -517,7 +575,6 @@ final class ClusterManager {
         }
         boolean isCompatible = handshakes.onHello(node, incarnation, hello);
         admission.admit(node);
-        remote.onNode(node, membership.isUp(node));
         Wanted wanted = membership.wanted();
         boolean knowsSameResize = hello.resize().equals(membership.resize());
         if (isNew && isCompatible && knowsSameResize && !hello.wanted().equals(wanted)) {
@@ -528,7 +585,6 @@ final class ClusterManager {
                     hello.wanted(),
                     wanted);
         }
-        reconcileMembership();
     }
 
     private final class FeaturePeers implements FeatureAgreement.Peers {
@@ -544,7 +600,12 @@ final class ClusterManager {
         }
     }
 
-    private void onAdmissionChanged() {
+    private void updateAdmission() {
+        handshakes.announce(admission.update(handshakes.own(), offline));
+    }
+
+    private void onAdmissionChanged(int node, boolean isAdmitted) {
+        remote.onNode(node, isAdmitted);
         targets.invalidate();
         metadataUntil = ticks + TICKS_AFTER_JOIN;
     }
@@ -585,16 +646,19 @@ final class ClusterManager {
 
     /** Founds or joins the cluster when possible, and adopts what the nodes have agreed on. */
     private void reconcileMembership() {
-        UUID joined = membership.clusterToJoin();
+        // A fenced node may be the only remaining node, or a leftover that answered first.
+        boolean hasWaited = runtime.nanoTime() - startedAtNanos >= PeerProcesses.SETTLE_NANOS;
+        UUID joined = membership.clusterToJoin(node -> hasWaited || !processes.isFenced(node));
         if (joined != null) {
             changeIdentity(membership.identity().in(joined, /* founding= */ false));
         }
-        admission.updateFence();
+        updateAdmission();
         announceLostDisks();
         switch (admission.fence() == null ? membership.step() : Membership.Step.NONE) {
             case NONE -> {}
             case BEGIN_WITH_DATA, BEGIN_EMPTY -> {
-                changeIdentity(membership.identity().in(UUID.randomUUID(), /* founding= */ true));
+                changeIdentity(
+                        membership.identity().in(runtime.randomUuid(), /* founding= */ true));
                 replicas.bootstrap(serveFrom());
             }
         }
@@ -728,6 +792,12 @@ final class ClusterManager {
                             + " and the other nodes resend it after a restart",
                     e);
         }
+        if (size.replicationFactor() < membership.size().replicationFactor()) {
+            LOG.warn(
+                    "each partition will have {} replicas instead of {}",
+                    size.replicationFactor(),
+                    membership.size().replicationFactor());
+        }
         membership.onSize(size);
         targets.invalidate();
         LOG.info(
@@ -786,7 +856,7 @@ final class ClusterManager {
         if (identity.incarnation() != incarnation) {
             return; // the new incarnation has already started
         }
-        long next = ThreadLocalRandom.current().nextLong();
+        long next = runtime.randomLong();
         changeIdentity(
                 new Identity(
                         identity.nodeIndex(), next, identity.clusterId(), identity.isFounding()));

@@ -11,8 +11,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The thread that owns a node's membership. Starts with the first task. Thread-safe. */
-final class ClusterThread {
+/**
+ * The thread that owns a node's membership. Starts with the first task. Thread-safe. A simulation
+ * overrides the methods.
+ */
+class ClusterThread {
     /** Uses ClusterManager's logger, so that existing log configuration applies. */
     private static final Logger LOG = LoggerFactory.getLogger(ClusterManager.class);
 

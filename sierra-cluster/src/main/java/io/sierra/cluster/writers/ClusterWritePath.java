@@ -59,7 +59,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
@@ -76,6 +75,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     /** Leaders of this version take every event of a {@code $deadline-} stream for a record. */
     private static final int PROTOCOL_WITH_RESERVED_PREFIX = 7;
 
+    private final NodeRuntime runtime;
     private final ClusterOptions options;
     private final EventStore store;
     private final Partitioning partitioning;
@@ -98,6 +98,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     private final ClusterAvailability availability;
     private final ReplicationLagTracker lags = new ReplicationLagTracker(Terms.MAX_NODES);
     private final ClockSkewEstimator clocks;
+    private final QuorumTracker quorums;
     private final ClusterManager manager;
     private final PartitionRecovery recovery;
     private final DeadlineService deadlines;
@@ -110,14 +111,16 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
             Surroundings context,
             IntConsumer onBatch,
             DeadlineOptions deadlineOptions,
-            String zone)
+            String zone,
+            NodeRuntime runtime)
             throws IOException {
+        this.runtime = runtime;
         this.clocks =
                 new ClockSkewEstimator(
                         Terms.MAX_NODES,
                         deadlineOptions.clock(),
-                        System::nanoTime,
-                        ThreadLocalRandom.current().nextLong());
+                        runtime.nanoClock(),
+                        runtime.randomLong());
         this.options = context.options();
         this.store = store;
         this.partitioning = store.partitioning();
@@ -125,6 +128,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         this.segmentSizeBytes = node.store().segmentSizeBytes();
         this.remote = context.remote();
         this.known = remote.known();
+        known.useClock(runtime.nanoClock());
         this.onBatch = onBatch;
         this.visibility =
                 new VisibilityWaiter(
@@ -132,13 +136,14 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                         remote.reader(),
                         this::onReportedEnd,
                         options.patience(),
-                        System::nanoTime);
+                        runtime.nanoClock());
         this.replicas =
                 new Replicas(
                         partitioning,
                         store.buckets(),
                         node.writerThreads(),
-                        replicaContext(context, node.writerThreads(), deadlineOptions.clock()));
+                        replicaContext(context, node.writerThreads(), deadlineOptions.clock()),
+                        runtime.nanoClock());
         this.router =
                 new AppendRouter(
                         partitioning,
@@ -149,9 +154,9 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                         transport::send,
                         visibility,
                         options.patience(),
-                        System::nanoTime,
-                        InstantSource.system(),
-                        ThreadLocalRandom::current);
+                        runtime.nanoClock(),
+                        runtime.clock(),
+                        runtime.random());
         this.readIndex =
                 new ReadIndexClient(
                         options.nodeIndex(),
@@ -160,8 +165,8 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                         transport::send,
                         visibility,
                         options.patience(),
-                        System::nanoTime,
-                        ThreadLocalRandom.current().nextLong());
+                        runtime.nanoClock(),
+                        runtime.randomLong());
         this.snapshots =
                 new SnapshotCoordinator(
                         options.nodeIndex(),
@@ -177,18 +182,33 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         this.connectivity =
                 new ClusterConnectivity(
                         options.nodeIndex(), known, heartbeats, this::voters, options.patience());
-        this.links = new BrokenLinkDetector(known, heartbeats::isHeard, System.nanoTime());
+        this.links = new BrokenLinkDetector(known, heartbeats::isHeard, runtime.nanoTime());
         this.health =
                 new NodeHealthMonitor(
                         options.nodeIndex(),
                         heartbeats::isHeard,
                         replicas::allowDormancy,
                         replicas::setClusterOverloaded,
-                        System.nanoTime());
+                        runtime.nanoTime());
         heartbeats.tolerate(health::isOverloaded);
+        this.quorums =
+                new QuorumTracker(
+                        partitioning.partitionCount(),
+                        context.table(),
+                        known,
+                        connectivity::hearsLeader,
+                        runtime.nanoTime());
         this.availability =
                 new ClusterAvailability(
-                        store, known, connectivity, links, readIndex, () -> !stall().isEmpty());
+                        store,
+                        known,
+                        connectivity,
+                        links,
+                        readIndex,
+                        () -> !stall().isEmpty(),
+                        quorums,
+                        this::nodes,
+                        runtime.nanoClock());
         this.manager =
                 new ClusterManager(
                         options,
@@ -210,7 +230,9 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                                 heartbeats,
                                 health,
                                 lags,
-                                clocks));
+                                clocks,
+                                quorums),
+                        runtime);
         this.recovery =
                 new PartitionRecovery(
                         options.nodeIndex(),
@@ -230,7 +252,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                         this::peerClocks,
                         this::firesDeadlinesOfAbsentStreams,
                         store.readCacheBudget());
-        this.threads = new FailFastThreadGroup("sierra-bucket", replicas.agents());
+        this.threads = runtime.bucketThreads().apply(replicas.agents());
         remote.listen(new RemoteListener());
         manager.resumeFounding();
         store.onNewFeature((feature, _) -> manager.adoptFeature(feature));
@@ -253,7 +275,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                 this::onCommitted,
                 this::onLostData,
                 clock,
-                () -> ThreadLocalRandom.current().nextLong(),
+                runtime::randomLong,
                 ReplicaLimits.of(partitioning.partitionCount(), writerThreads, segmentSizeBytes),
                 new CopyLimits(BUCKETS_MOVED_AT_ONCE, options.moveBytesPerSecond()),
                 Times.DEFAULT);
@@ -297,6 +319,10 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
 
     private boolean firesDeadlinesOfAbsentStreams() {
         return manager.agreedProtocol() >= ProtocolAgreement.FIRST_PROTOCOL;
+    }
+
+    private MembershipSnapshot nodes() {
+        return manager.nodes();
     }
 
     private Set<Integer> voters() {
@@ -440,7 +466,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         if (message.length == 0 || !manager.isAdmitted(node, incarnation)) {
             return;
         }
-        heartbeats.onMessage(node, System.nanoTime());
+        heartbeats.onMessage(node, runtime.nanoTime());
         switch (message[0]) {
             case MessageKinds.HEARTBEAT -> onHeartbeat(node, Heartbeat.decode(message));
             case ProtocolAgreement.MESSAGE_KIND -> manager.onProtocolAgreement(message);
@@ -477,6 +503,9 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     @Override
     public @Nullable Failure offer(AppendRequest request) {
         MembershipSnapshot nodes = manager.nodes();
+        if (nodes.fence() != null) {
+            return new Failure.NoLeader(partitioning.partitionOf(request.partitionKey()));
+        }
         Capability needed = neededBy(request);
         if (needed != null && nodes.protocol() < Protocol.OWN.newest()) {
             // Check every node, so that the result does not depend on which node leads.
@@ -599,7 +628,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
             partitions.add(
                     new ClusterStatus.Partition(
                             id,
-                            known.leaderOf(id),
+                            quorums.leaderOf(id, nodes.running()),
                             view.term(),
                             view.confirmedIndex(),
                             isForHere || known.isHere(id) ? view.lastIndex() : -1,

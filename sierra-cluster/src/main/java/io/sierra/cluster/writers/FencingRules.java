@@ -3,22 +3,90 @@ package io.sierra.cluster.writers;
 import io.sierra.cluster.membership.Hello;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.membership.Membership;
+import io.sierra.cluster.membership.internal.NodeReport;
+import io.sierra.cluster.membership.internal.NodeReport.Claim;
+import io.sierra.cluster.membership.internal.NodeReport.Verdict;
 import io.sierra.cluster.partition.internal.Fence;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Decides when a node must not serve, so that a store never has two histories (F1 to F3). */
+/**
+ * Decides when a node must not serve, so that a store never has two histories (F1 to F4). Confined
+ * to the {@link ClusterThread}.
+ */
 final class FencingRules {
-    private FencingRules() {}
+    private final Membership membership;
+    private final PeerProcesses processes;
+    private final boolean isRecovered;
+
+    /** The other clusters that had a quorum at any time since this node started. */
+    private final Set<UUID> hadQuorum = new HashSet<>();
+
+    /** The running processes of one cluster. */
+    private record Side(List<PeerProcess> processes) {
+        boolean hasQuorum() {
+            // Without a majority of its nodes, an older release fences itself.
+            return processes.stream()
+                    .map(PeerProcess::report)
+                    .anyMatch(report -> report == null ? hasMajority() : report.hasQuorum());
+        }
+
+        boolean hasMajority() {
+            return isMajority(_ -> true);
+        }
+
+        boolean isMajority(Predicate<PeerProcess> counts) {
+            Hello hello = processes.getFirst().hello();
+            int size =
+                    hello.size().isAgreed() ? hello.size().nodeCount() : hello.wanted().nodeCount();
+            return 2 * processes.stream().filter(counts).map(PeerProcess::node).distinct().count()
+                    > size;
+        }
+
+        /** Returns true if this side serves instead of a side that has a majority of its nodes. */
+        boolean outranks(Side other) {
+            if (!hasQuorum() || !other.hasQuorum()) {
+                return hasQuorum() && !processes.stream().allMatch(PeerProcess::isFenced);
+            }
+            boolean isServing = isMajority(process -> !process.isFenced());
+            return hasMajority()
+                    && (isServing != other.isMajority(process -> !process.isFenced())
+                            ? isServing
+                            : startedAtMillis() <= other.startedAtMillis());
+        }
+
+        long startedAtMillis() {
+            return processes.stream().mapToLong(it -> it.hello().startedAtMillis()).min().orElse(0);
+        }
+    }
 
     /**
-     * Returns the fence of the local node; null if the node may serve.
+     * Creates the rules.
      *
      * @param isRecovered whether {@code cluster recover} has chosen this node to found a cluster
      */
-    static @Nullable Fence of(Membership membership, boolean isRecovered) {
+    FencingRules(Membership membership, PeerProcesses processes, boolean isRecovered) {
+        this.membership = membership;
+        this.processes = processes;
+        this.isRecovered = isRecovered;
+    }
+
+    /**
+     * Returns the fence of the local process; null if the process may serve.
+     *
+     * @param canCommit whether any local replica has a quorum of voters that are not fenced
+     */
+    @Nullable Fence of(PeerProcess own, boolean canCommit) {
         Identity self = membership.identity();
         if (membership.step() == Membership.Step.BEGIN_WITH_DATA
                 && self.nodeIndex() != 0
@@ -29,20 +97,70 @@ final class FencingRules {
                         + " directory. To found the cluster from this node instead, stop it and run"
                         + " `sierradb cluster recover`");
         }
+        if (self.clusterId() == null) {
+            return null;
+        }
+        Fence ofDuplicate = ofDuplicate(own, canCommit);
+        if (ofDuplicate != null) {
+            return ofDuplicate;
+        }
         if (membership.lostDisks().contains(self.nodeIndex(), self.incarnation())) {
             return new Fence(
                     "a recovery has declared the disk of this node lost. Restart this node with an"
                             + " empty data directory");
         }
-        return self.clusterId() == null ? null : ofForeignNodes(membership);
+        return ofForeignNodes(own);
+    }
+
+    /**
+     * Obeys a member that prefers another process to this one. Outdated processes may regard each
+     * other as the members, so a process that cannot commit also obeys any node that has a quorum.
+     */
+    private @Nullable Fence ofDuplicate(PeerProcess own, boolean canCommit) {
+        for (PeerProcess judge : processes.all().filter(processes::belongs).toList()) {
+            NodeReport report = judge.report();
+            if (report == null
+                    || !(processes.isChosen(judge) || (report.hasQuorum() && !canCommit))) {
+                continue;
+            }
+            List<Claim> claims =
+                    report.claims().stream().filter(claim -> claim.node() == own.node()).toList();
+            for (Claim member : claims) {
+                if (member.verdict() == Verdict.ACCEPTED
+                        && !member.isOf(own.node(), own.hello())
+                        && claims.stream().anyMatch(it -> it.isOf(own.node(), own.hello()))) {
+                    return new Fence(
+                            "the process at %s is node %d of this cluster. Stop this process"
+                                    .formatted(member.address(), own.node()));
+                }
+            }
+        }
+        return null;
     }
 
     /**
      * A node that is down counts towards the majority of its last known cluster, so that an outage
      * neither fences a majority nor releases the minority.
      */
-    private static @Nullable Fence ofForeignNodes(Membership membership) {
-        UUID own = membership.identity().clusterId();
+    private @Nullable Fence ofForeignNodes(PeerProcess own) {
+        Map<UUID, List<PeerProcess>> others = new TreeMap<>();
+        Set<Integer> foreign = new TreeSet<>();
+        for (PeerProcess other : processes.all().filter(it -> isForeign(it.hello())).toList()) {
+            others.computeIfAbsent(other.hello().clusterId(), _ -> new ArrayList<>()).add(other);
+            foreign.add(other.node());
+        }
+        others.forEach((cluster, running) -> {
+            if (new Side(running).hasQuorum()) {
+                hadQuorum.add(cluster);
+            }
+        });
+        membership.known().stream()
+                .filter(node -> isForeign(Objects.requireNonNull(membership.helloOf(node))))
+                .forEach(foreign::add);
+        if (foreign.isEmpty()) {
+            return null;
+        }
+        Side side = new Side(Stream.concat(Stream.of(own), processes.members()).toList());
         int nodeCount =
                 membership.size().isAgreed()
                         ? membership.size().nodeCount()
@@ -50,26 +168,35 @@ final class FencingRules {
         // A removed node that still runs must not give both sides a majority.
         long members =
                 membership.topology().nodesAt(nodeCount).stream()
-                        .filter(node ->
-                                node == membership.identity().nodeIndex()
-                                        || membership.isMember(node))
+                        .filter(node -> node == own.node() || membership.isMember(node))
                         .count();
         if (2 * members > nodeCount) {
-            return null;
+            return others.values().stream()
+                    .filter(running -> new Side(running).outranks(side))
+                    .findFirst()
+                    .map(running -> fenceBy(running, "which is serving"))
+                    .orElse(null);
         }
-        List<Integer> foreign =
-                membership.known().stream()
-                        .filter(node -> {
-                            Hello hello = Objects.requireNonNull(membership.helloOf(node));
-                            return hello.clusterId() != null
-                                    && !Objects.equals(own, hello.clusterId());
-                        })
-                        .toList();
-        if (2 * foreign.size() <= nodeCount && foreign.stream().noneMatch(membership::isUp)) {
-            return null;
-        }
+        boolean isContested = 2 * foreign.size() > nodeCount || !others.isEmpty();
+        return isContested && (!side.hasQuorum() || !hadQuorum.isEmpty())
+                ? fenceBy(foreign, "and the cluster of this node has no majority of the nodes")
+                : null;
+    }
+
+    private boolean isForeign(Hello hello) {
+        return membership.isForeign(hello);
+    }
+
+    private static Fence fenceBy(List<PeerProcess> running, String circumstance) {
+        return fenceBy(
+                new TreeSet<>(running.stream().map(PeerProcess::node).toList()), circumstance);
+    }
+
+    private static Fence fenceBy(Set<Integer> nodes, String circumstance) {
         return new Fence(
-                "nodes %s belong to another cluster, and the cluster of this node has no majority of the nodes. Decide which data to keep, and restart the nodes that have other data with empty data directories"
-                        .formatted(foreign));
+                ("nodes %s belong to another cluster, %s. Decide which cluster to keep, and stop"
+                                + " the nodes of the other one. To add such a node to the cluster"
+                                + " that you keep, start it with an empty data directory")
+                        .formatted(nodes, circumstance));
     }
 }

@@ -6,6 +6,7 @@ import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.membership.Membership;
 import io.sierra.cluster.membership.Release;
 import io.sierra.cluster.membership.Releases;
+import io.sierra.cluster.membership.internal.NodeReport;
 import io.sierra.cluster.membership.internal.TopologyAgreement;
 import io.sierra.cluster.replica.Replicas;
 import io.sierra.cluster.transport.PeerTransport;
@@ -36,12 +37,13 @@ final class Handshakes {
     private final Replicas replicas;
     private final Releases releases;
     private final PeerTransport transport;
-    private final long startedAtMillis = System.currentTimeMillis();
+    private final long startedAtMillis;
 
     /** By node, the last logged reason for its incompatibility. */
     private final Map<Integer, String> refusals = new HashMap<>();
 
     private @Nullable Hello announced;
+    private NodeReport report = NodeReport.NONE;
 
     Handshakes(
             ClusterOptions options,
@@ -52,7 +54,9 @@ final class Handshakes {
             TopologyAgreement topology,
             Replicas replicas,
             Releases releases,
-            PeerTransport transport) {
+            PeerTransport transport,
+            long startedAtMillis) {
+        this.startedAtMillis = startedAtMillis;
         this.options = options;
         this.layout = layout;
         this.isEmpty = isEmpty;
@@ -72,7 +76,15 @@ final class Handshakes {
     /** Sends the current state of this node to all other nodes. */
     void announce() {
         announced = hello();
-        transport.announce(topology.encode(announced));
+        transport.announce(topology.encode(announced, report));
+    }
+
+    /** Announces a report, unless the other nodes already have it. */
+    void announce(NodeReport current) {
+        if (!current.equals(report)) {
+            report = current;
+            announce();
+        }
     }
 
     private Hello hello() {

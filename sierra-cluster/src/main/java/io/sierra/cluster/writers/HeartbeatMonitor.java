@@ -29,6 +29,7 @@ final class HeartbeatMonitor {
     /** Time of each node's last message, or {@link #SILENT} or {@link #ENDED}. */
     private final AtomicLongArray heardNanos;
 
+    private boolean hasSent;
     private long lastSentNanos;
     private IntPredicate isOverloaded = _ -> false;
 
@@ -79,8 +80,9 @@ final class HeartbeatMonitor {
 
     /** Reports silent nodes, and sends due heartbeats if all nodes support them. */
     void onTick(long nowNanos, Iterable<Integer> others, boolean isSending) {
-        boolean isDue = isSending && nowNanos - lastSentNanos >= INTERVAL_NANOS;
+        boolean isDue = isSending && (!hasSent || nowNanos - lastSentNanos >= INTERVAL_NANOS);
         if (isDue) {
+            hasSent = true;
             lastSentNanos = nowNanos;
         }
         for (int node : others) {

@@ -64,7 +64,9 @@ final class MembershipReporter {
                 fence,
                 membership.placement(),
                 members.stream()
-                        .anyMatch(node -> node.takesPart() && !fullNodes.contains(node.index())));
+                        .anyMatch(node -> node.takesPart() && !fullNodes.contains(node.index())),
+                admission.members(),
+                admission.duplicates());
     }
 
     /** Returns the nodes to report: the target nodes, plus any extra that are up or vote. */
@@ -85,8 +87,11 @@ final class MembershipReporter {
     private ClusterStatus.Member statusOf(int node) {
         boolean isSelf = node == ownNode;
         Hello hello = isSelf ? handshakes.own() : membership.helloOf(node);
-        Fence fence = admission.fence();
-        String refusal = isSelf && fence != null ? fence.reason() : membership.refusalOf(node);
+        String refusal = membership.refusalOf(node);
+        String fence = admission.fenceOf(node);
+        if (refusal == null && fence != null) {
+            refusal = isSelf ? fence : Fence.OF_OTHER_NODE + fence;
+        }
         return hello == null
                 ? ClusterStatus.Member.unseen(node)
                 : new ClusterStatus.Member(

@@ -1,6 +1,7 @@
 package io.sierra.cluster.writers;
 
 import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.internal.DuplicateProcess;
 import io.sierra.cluster.membership.Placement;
 import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.cluster.replica.PartitionView;
@@ -30,7 +31,9 @@ record MembershipSnapshot(
         List<Integer> missing,
         @Nullable Fence fence,
         @Nullable Placement placement,
-        boolean isRoomAnywhere) {
+        boolean isRoomAnywhere,
+        QuorumTracker.Members running,
+        List<DuplicateProcess> duplicates) {
 
     /**
      * Returns the size of a partition's quorum, or the number of its voters that are up if that is

@@ -30,7 +30,7 @@ final class PartitionScanner {
     /** The {@link KnownPartitions#version} at the last periodic scan. */
     private long checkedVersion = -1;
 
-    private long checkAfterNanos = System.nanoTime();
+    private long checkAfterNanos;
     private boolean isLagging;
     private List<ClusterStatus.Conflict> diverged = List.of();
     private SortedSet<Integer> voters = Collections.emptySortedSet();
@@ -40,7 +40,9 @@ final class PartitionScanner {
             int partitionCount,
             PartitionTable table,
             KnownPartitions known,
-            ReplicationLagTracker lags) {
+            ReplicationLagTracker lags,
+            long nowNanos) {
+        this.checkAfterNanos = nowNanos;
         this.ownNode = ownNode;
         this.partitionCount = partitionCount;
         this.table = table;

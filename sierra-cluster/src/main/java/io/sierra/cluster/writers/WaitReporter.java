@@ -1,9 +1,11 @@
 package io.sierra.cluster.writers;
 
 import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.internal.Quorum;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import org.slf4j.event.Level;
 
@@ -15,12 +17,18 @@ final class WaitReporter {
     private static final long WARNING_SECONDS = 60;
 
     private final IntPredicate hearsNode;
+    private final IntFunction<Quorum> quorums;
     private final BiConsumer<Level, String> log;
     private long servingNanos;
     private long dueSeconds = FIRST_SECONDS;
 
-    WaitReporter(IntPredicate hearsNode, BiConsumer<Level, String> log, long nowNanos) {
+    WaitReporter(
+            IntPredicate hearsNode,
+            IntFunction<Quorum> quorums,
+            BiConsumer<Level, String> log,
+            long nowNanos) {
         this.hearsNode = hearsNode;
+        this.quorums = quorums;
         this.log = log;
         this.servingNanos = nowNanos;
     }
@@ -57,12 +65,16 @@ final class WaitReporter {
                         .map(ClusterStatus.Member::index)
                         .filter(node -> !hearsNode.test(node))
                         .toList();
+        Quorum quorum = quorums.apply(leaderless.getFirst());
         return "a leader of partition %d (%d partitions in total); %s"
                 .formatted(
                         leaderless.getFirst(),
                         leaderless.size(),
-                        silent.isEmpty()
-                                ? "all nodes respond, so check their logs, disks and processor load"
-                                : "the nodes %s do not respond".formatted(silent));
+                        !silent.isEmpty() && quorum != Quorum.LOST
+                                ? "the nodes %s do not respond".formatted(silent)
+                                : quorum != Quorum.PRESENT
+                                        ? quorum.advice()
+                                        : "all nodes respond, so check their logs, disks and"
+                                                + " processor load");
     }
 }

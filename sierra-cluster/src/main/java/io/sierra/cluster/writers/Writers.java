@@ -78,7 +78,15 @@ public interface Writers extends AutoCloseable {
             throws IOException {
         return context == null
                 ? new StandaloneWritePath(options, store, device, onBatch, deadlines)
-                : new ClusterWritePath(options, store, device, context, onBatch, deadlines, zone);
+                : new ClusterWritePath(
+                        options,
+                        store,
+                        device,
+                        context,
+                        onBatch,
+                        deadlines,
+                        zone,
+                        NodeRuntime.ofSystem());
     }
 
     /** See {@link Node#deadlines}. */

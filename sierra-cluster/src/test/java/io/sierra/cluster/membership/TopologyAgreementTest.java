@@ -64,6 +64,14 @@ final class TopologyAgreementTest {
             return agreement.outcomeOfRemoval(node);
         }
 
+        void update() {
+            Resize resize = membership.latestResize();
+            if (!resize.equals(membership.resize())) {
+                membership.onResize(resize, new Wanted(resize.nodeCount(), 3));
+            }
+            var _ = agreement.update();
+        }
+
         void receive(int node, byte[] hello) throws IOException {
             var _ = membership.onHello(node, 1, agreement.decode(node, hello));
         }
@@ -76,18 +84,29 @@ final class TopologyAgreementTest {
                     TestNode.start(
                             i, zones.substring(i, i + 1).strip(), CLUSTER, new MemoryDevice()));
         }
-        gossip();
+        gossipUntilSettled(nodes);
         return nodes.getFirst();
     }
 
     private void gossip() throws IOException {
-        for (TestNode from : nodes) {
-            for (TestNode to : nodes) {
+        gossip(nodes);
+    }
+
+    private void gossipUntilSettled(List<TestNode> side) throws IOException {
+        for (int round = 0; round < 4; round++) {
+            gossip(side);
+        }
+    }
+
+    private void gossip(List<TestNode> side) throws IOException {
+        for (TestNode from : side) {
+            for (TestNode to : side) {
                 if (!from.equals(to)) {
                     to.receive(
                             nodes.indexOf(from),
-                            from.agreement.encode(from.hello(from.membership.protocol())));
-                    var _ = to.agreement.update();
+                            from.agreement.encode(
+                                    from.hello(from.membership.protocol()), /* report= */ null));
+                    to.update();
                 }
             }
         }
@@ -139,9 +158,7 @@ final class TopologyAgreementTest {
         Future<Boolean> ofTwo = nodes.get(1).remove(2);
         assertThat(nodes.getFirst().agreement.update()).isFalse();
 
-        for (int round = 0; round < 4; round++) {
-            gossip();
-        }
+        gossipUntilSettled(nodes);
 
         assertThat(ofFour.resultNow()).isFalse();
         assertThat(ofTwo.resultNow()).isTrue();
@@ -157,13 +174,30 @@ final class TopologyAgreementTest {
         var _ = crashed.remove(1);
         nodes.forEach(node -> node.membership.onGone(5, 1));
         Future<Boolean> isRemoved = first.remove(2);
-        gossip();
+        gossipUntilSettled(nodes);
         assertThat(isRemoved.resultNow()).isTrue();
 
         nodes.add(crashed);
         gossip();
 
         assertThat(nodes).allMatch(node -> node.membership.topology().excludes(2));
+    }
+
+    @Test
+    void halfOfTheNodes_canNeitherConfirmARemovalNorBeginAnother() throws IOException {
+        TestNode first = start("      ");
+        Future<Boolean> isRemoved = first.remove(5);
+        List<TestNode> half = nodes.subList(0, 3);
+        gossipUntilSettled(half);
+        half.forEach(node -> List.of(3, 4, 5).forEach(gone -> node.membership.onGone(gone, 1)));
+        gossipUntilSettled(half);
+
+        assertThat(isRemoved).isNotDone();
+        assertThatThrownBy(() -> first.agreement.planRemoval(4, 2, VOTERS.subList(0, 1), _ -> true))
+                .hasMessageContaining("the previous change is not confirmed");
+
+        gossipUntilSettled(nodes);
+        assertThat(isRemoved.resultNow()).isTrue();
     }
 
     @Test

@@ -49,6 +49,27 @@ final class KnownPartitionsTest {
     }
 
     @Test
+    void voterOfAConfigurationThatWasNeverCommitted_isNotLocal() {
+        show(9, 8, 0, 1, 2, 3);
+        assertThat(known.isHere(PARTITION)).isTrue();
+
+        known.onMetadata(new PartitionMetadata(PARTITION, 1, 2049, 4, 8, 5, List.of(1, 2, 3)));
+
+        assertThat(known.isHere(PARTITION)).isFalse();
+        assertThat(known.leaderOf(PARTITION)).isEqualTo(1);
+    }
+
+    @Test
+    void remoteLeader_isNotInheritedByTheNextProcessOfItsNode() {
+        tell(8, 1, 2, 3);
+
+        known.onNode(1, /* isUp= */ false);
+        known.onNode(1, /* isUp= */ true);
+
+        assertThat(known.leaderOf(PARTITION)).isEqualTo(PartitionTable.NOBODY);
+    }
+
+    @Test
     void partiallyCopiedPartition_isNotLocal() {
         assertThat(known.isKnown(PARTITION)).isFalse();
         show(3, 3, 1, 2);

@@ -108,7 +108,7 @@ final class SimulatedMembership {
     }
 
     byte[] handshake() {
-        return topology.encode(hello());
+        return topology.encode(hello(), /* report= */ null);
     }
 
     Membership state() {

@@ -109,23 +109,26 @@ class JGroupsTransportTest {
     }
 
     @Test
-    void newerProcessOfANode_replacesTheOlderUntilItExits() throws Exception {
+    void severalProcessesOfANode_areAllReported_andTheSelectedOneReceives() throws Exception {
         TestNode first = start(0, null);
-        start(1, null);
+        TestNode older = start(1, null);
         Hello hello = first.listener().next(Hello.class);
+        assertThat(older.listener().next(Hello.class).node()).isZero();
+        first.transport().select(1, hello.incarnation());
 
         TestNode second = make(1, /* port= */ firstPort + 2, null);
         second.transport().start(second.listener());
-        assertThat(first.listener().next(NodeDown.class).incarnation())
-                .isEqualTo(hello.incarnation());
         Hello later = first.listener().next(Hello.class);
         assertThat(later.node()).isEqualTo(1);
         assertThat(later.incarnation()).isGreaterThan(hello.incarnation());
+        assertThat(older.listener().next(Hello.class)).isEqualTo(later);
+
+        assertThat(first.transport().send(1, new byte[] {7})).isTrue();
+        assertThat(older.listener().next(ReceivedMessage.class).message()).containsExactly(7);
 
         second.transport().close();
         assertThat(first.listener().next(NodeDown.class).incarnation())
                 .isEqualTo(later.incarnation());
-        assertThat(first.listener().next(Hello.class)).isEqualTo(hello);
     }
 
     @Test

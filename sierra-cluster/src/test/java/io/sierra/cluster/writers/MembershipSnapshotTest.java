@@ -47,7 +47,9 @@ final class MembershipSnapshotTest {
                         List.of(),
                         /* fence= */ null,
                         /* placement= */ null,
-                        /* isRoomAnywhere= */ true);
+                        /* isRoomAnywhere= */ true,
+                        QuorumTracker.Members.NONE,
+                        List.of());
         PartitionView view =
                 new PartitionView(
                         /* leader= */ null,

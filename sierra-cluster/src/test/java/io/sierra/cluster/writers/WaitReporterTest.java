@@ -3,6 +3,7 @@ package io.sierra.cluster.writers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.internal.Quorum;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,8 +16,13 @@ import org.junit.jupiter.api.Test;
 
 final class WaitReporterTest {
     private final List<String> lines = new ArrayList<>();
+    private Quorum quorum = Quorum.UNAVAILABLE;
     private final WaitReporter reporter =
-            new WaitReporter(node -> node == 0, (level, text) -> lines.add(level + " " + text), 0);
+            new WaitReporter(
+                    node -> node == 0,
+                    _ -> quorum,
+                    (level, text) -> lines.add(level + " " + text),
+                    0);
     private long seconds;
 
     private void pass(int duration, @Nullable UUID clusterId, List<Integer> leaderless) {
@@ -34,7 +40,9 @@ final class WaitReporterTest {
                         /* missing= */ List.of(2),
                         null,
                         null,
-                        true);
+                        true,
+                        QuorumTracker.Members.NONE,
+                        List.of());
         for (int i = 0; i < duration; i++) {
             reporter.onTick(TimeUnit.SECONDS.toNanos(++seconds), nodes, leaderless);
         }
@@ -50,6 +58,15 @@ final class WaitReporterTest {
                         "INFO this node has waited 10 s for the nodes [2]",
                         "WARN this node has waited 60 s for the nodes [2]",
                         "WARN this node has waited 120 s for the nodes [2]");
+    }
+
+    @Test
+    void lostQuorum_namesTheRecovery() {
+        quorum = Quorum.LOST;
+
+        pass(10, new UUID(1, 1), List.of(4));
+
+        assertThat(lines).singleElement().asString().contains("recover-partitions");
     }
 
     @Test

@@ -4,8 +4,11 @@ import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Conflict;
 import io.sierra.cluster.ClusterStatus.Member;
 import io.sierra.cluster.ClusterStatus.Partition;
+import io.sierra.cluster.internal.Quorum;
 import io.sierra.server.info.ClusterHealth;
 import io.sierra.server.info.internal.ClusterNodes;
+import io.sierra.server.info.internal.QuorumReport;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -14,7 +17,7 @@ import java.util.function.Function;
 final class ClusterMetrics {
     private ClusterMetrics() {}
 
-    static void addTo(MetricFamilyBuilder out, ClusterStatus cluster) {
+    static void addTo(MetricFamilyBuilder out, ClusterStatus cluster, List<Quorum> quorums) {
         ClusterHealth health = new ClusterHealth(cluster);
         out.gauge("cluster_node_index", "Index of this node in the cluster.", cluster.nodeIndex());
         out.gauges(
@@ -39,8 +42,8 @@ final class ClusterMetrics {
                 health.withoutLeader().size());
         out.gauge(
                 "cluster_partitions_without_majority",
-                "Number of partitions that cannot elect a leader because they have no quorum.",
-                health.withoutMajority().size());
+                "Number of partitions that cannot commit because they have no quorum.",
+                new QuorumReport(cluster, quorums).withoutQuorum().size());
         out.gauge(
                 "cluster_partitions_with_few_copies",
                 "Number of partitions with fewer replicas than replication.factor.",

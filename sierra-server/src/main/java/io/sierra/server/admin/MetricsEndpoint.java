@@ -79,7 +79,7 @@ final class MetricsEndpoint {
         StreamGroupMetrics.addTo(families, workers.get());
         ClusterStatus cluster = node.clusterStatus();
         if (cluster != null) {
-            ClusterMetrics.addTo(families, cluster);
+            ClusterMetrics.addTo(families, cluster, node.availability().quorums());
         }
         return families.snapshots();
     }

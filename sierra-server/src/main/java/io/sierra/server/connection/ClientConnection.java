@@ -254,7 +254,13 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         recorder.onErrorReply();
         String replyText = isTransactionCommitted ? ErrorReplies.besideStored(text) : text;
         frontEnd.metrics().onError(replyText);
-        reply().error(replyText);
+        reply().error(explained(replyText));
+    }
+
+    /** Returns the text to send for an error, which names the fence if this node is fenced. */
+    @Internal
+    public String explained(String error) {
+        return frontEnd.node().fence() == null ? error : ErrorReplies.onFencedNode(error);
     }
 
     /** Returns true if the current command is part of a transaction whose events are committed. */

@@ -112,7 +112,7 @@ public abstract class EncodedReply implements PendingReply, Completion {
         String text = error;
         Frames encoded = reply;
         if (text != null) {
-            out.writer(version).error(text);
+            out.writer(version).error(connection.explained(text));
         } else if (encoded != null) {
             reply = null;
             out.frames(encoded);

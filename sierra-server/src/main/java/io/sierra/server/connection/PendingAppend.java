@@ -144,7 +144,8 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
     public void writeTo(ReplyQueue out) {
         switch (result()) {
             case Refused(var failure) when isNil(failure) -> out.writer(version).nullValue();
-            case Refused(var failure) -> out.writer(version).error(errorText(failure));
+            case Refused(var failure) ->
+                    out.writer(version).error(connection.explained(errorText(failure)));
             case Appended appended -> writeAppended(appended, out);
         }
     }

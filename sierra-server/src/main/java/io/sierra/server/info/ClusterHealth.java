@@ -5,6 +5,7 @@ import io.sierra.cluster.ClusterStatus.Member;
 import io.sierra.cluster.ClusterStatus.Partition;
 import io.sierra.cluster.membership.Hello;
 import io.sierra.server.info.internal.ClusterNodes;
+import io.sierra.server.info.internal.QuorumReport;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,11 +30,11 @@ public record ClusterHealth(ClusterStatus status) {
     }
 
     /** Returns the value of INFO's {@code cluster_state}. */
-    String state() {
+    String state(QuorumReport quorums) {
         if (!status.waitsFor().isEmpty()) {
             return "waiting";
         }
-        if (!isServing()) {
+        if (!isServing() || !quorums.withoutQuorum().isEmpty()) {
             return "incomplete";
         }
         boolean isHealthy =
@@ -53,7 +54,7 @@ public record ClusterHealth(ClusterStatus status) {
         return partitions(partition -> !up.contains(partition.leader()));
     }
 
-    /** Returns the partitions that cannot elect a leader because they have no quorum. */
+    /** Returns the partitions with too many voters on nodes that are down or incompatible. */
     public List<Partition> withoutMajority() {
         return withoutMajority(/* extraFailures= */ 0);
     }
@@ -64,11 +65,7 @@ public record ClusterHealth(ClusterStatus status) {
     }
 
     private List<Partition> withoutMajority(int extraFailures) {
-        Set<Integer> up = nodesUp();
-        return partitions(partition -> {
-            long present = partition.voters().stream().filter(up::contains).count() - extraFailures;
-            return !partition.voters().isEmpty() && 2 * present <= partition.voters().size();
-        });
+        return partitions(it -> ClusterNodes.lacksMajority(status, it, extraFailures));
     }
 
     /** Returns the under-replicated partitions, as while a single node grows into a cluster. */
@@ -139,7 +136,7 @@ public record ClusterHealth(ClusterStatus status) {
                         .collect(Collectors.toSet());
         return status.nodes().stream()
                 .filter(member ->
-                        member.isUp()
+                        member.takesPart()
                                 && status.nodeCount() > 0
                                 && !assigned.contains(member.index())
                                 && !used.contains(member.index()))
@@ -210,12 +207,15 @@ public record ClusterHealth(ClusterStatus status) {
     }
 
     /** Returns the most severe problem of each unhealthy partition, by partition id. */
-    Map<Integer, String> problems(long nowMillis) {
+    Map<Integer, String> problems(QuorumReport quorums, long nowMillis) {
         Map<Integer, String> problems = new HashMap<>();
         restless(nowMillis).forEach(p -> problems.put(p.id(), "leader keeps changing"));
         withFewCopies().forEach(p -> problems.put(p.id(), "too few copies"));
         withoutLeader().forEach(p -> problems.put(p.id(), "no leader"));
-        withoutMajority().forEach(p -> problems.put(p.id(), "no majority of its nodes up"));
+        for (Partition partition : quorums.withoutQuorum()) {
+            boolean areDown = ClusterNodes.lacksMajority(status, partition, /* extraFailures= */ 0);
+            problems.put(partition.id(), areDown ? "no majority of its nodes up" : "no quorum");
+        }
         return problems;
     }
 

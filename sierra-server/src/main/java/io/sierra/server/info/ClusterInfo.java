@@ -6,7 +6,9 @@ import io.sierra.cluster.ClusterStatus.Member;
 import io.sierra.cluster.ClusterStatus.Partition;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.internal.Availability;
+import io.sierra.cluster.internal.DuplicateProcess;
 import io.sierra.cluster.membership.internal.TopologyAdmin;
+import io.sierra.server.info.internal.QuorumReport;
 import io.sierra.server.info.internal.ZoneTolerance;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -58,24 +60,33 @@ public final class ClusterInfo {
             return;
         }
         ClusterHealth health = new ClusterHealth(status);
+        QuorumReport quorums = new QuorumReport(status, node.availability().quorums());
+        List<DuplicateProcess> duplicates = node.availability().duplicates();
         out.field(THIS_NODE, status.nodeIndex());
         out.field("cluster_nodes", status.nodes().size());
         out.field(SIZE, status.nodeCount());
         out.field(REPLICATION_FACTOR, status.replicationFactor());
-        out.field("cluster_state", health.state());
+        out.field("cluster_state", health.state(quorums));
         out.field(WAITS_FOR, indexes(status.waitsFor()));
         out.field("cluster_leaders_here", health.ledBy(status.nodeIndex()).size());
         out.field("cluster_partitions_without_leader", health.withoutLeader().size());
-        out.field("cluster_partitions_without_majority", health.withoutMajority().size());
+        out.field("cluster_partitions_without_majority", quorums.withoutQuorum().size());
         out.field("cluster_partitions_to_move", health.toMove().size());
         out.field("cluster_partitions_with_few_copies", health.withFewCopies().size());
         out.field(
                 "cluster_partitions_restless", health.restless(System.currentTimeMillis()).size());
-        out.field("cluster_restart", NextRestart.seenBy(status).inWords());
+        out.field(
+                "cluster_restart",
+                NextRestart.seenBy(status).unless(quorums, !duplicates.isEmpty()).inWords());
+        if (!duplicates.isEmpty()) {
+            out.field(
+                    "cluster_duplicate_nodes",
+                    indexes(duplicates.stream().map(DuplicateProcess::node).distinct().toList()));
+        }
         TopologyAdmin topology = node.topology();
         Map<Integer, String> zones = topology == null ? Map.of() : topology.zones();
         out.field(ZoneTolerance.FIELD, ZoneTolerance.of(status, zones, health.nodesUp()));
-        warnings(out);
+        warnings(out, duplicates);
         health.wrongClocks().forEach((node, millis) -> out.field(WRONG_CLOCK + node, millis));
         status.conflicts()
                 .forEach(
@@ -91,21 +102,22 @@ public final class ClusterInfo {
                 .forEach(member -> out.field(REFUSAL + member.index(), member.refusal()));
     }
 
-    private void warnings(InfoWriter out) {
+    private void warnings(InfoWriter out, List<DuplicateProcess> duplicates) {
         Availability availability = node.availability();
+        List<String> warnings = new ArrayList<>(List.of(availability.brokenLink()));
         List<Integer> unconfirmed = availability.unconfirmedReplicas();
-        String warning = availability.brokenLink();
         if (!unconfirmed.isEmpty()) {
             out.field("cluster_unconfirmed_replicas", indexes(unconfirmed));
-            warning +=
-                    (warning.isEmpty() ? "" : "; ")
-                            + "the replicas of partitions "
+            warnings.add(
+                    "the replicas of partitions "
                             + unconfirmed
                             + " are unconfirmed: they may have moved to other nodes, so this node"
-                            + " does not serve them until it hears from a current replica";
+                            + " does not serve them until it hears from a current replica");
         }
-        if (!warning.isEmpty()) {
-            out.field("cluster_warning", warning);
+        duplicates.forEach(duplicate -> warnings.add(duplicate.advice()));
+        warnings.removeIf(String::isEmpty);
+        if (!warnings.isEmpty()) {
+            out.field("cluster_warning", String.join("; ", warnings));
         }
     }
 
@@ -113,13 +125,16 @@ public final class ClusterInfo {
     void partitions(InfoWriter out) {
         ClusterStatus status = node.clusterStatus();
         if (status != null) {
+            QuorumReport quorums = new QuorumReport(status, node.availability().quorums());
             Map<Integer, String> problems =
-                    new ClusterHealth(status).problems(System.currentTimeMillis());
+                    new ClusterHealth(status).problems(quorums, System.currentTimeMillis());
             for (Partition partition : status.partitions()) {
                 String problem = problems.get(partition.id());
                 out.field(
                         PARTITION + partition.id(),
-                        describe(partition) + (problem == null ? "" : ",problem=" + problem));
+                        describe(partition)
+                                + quorums.fieldOf(partition)
+                                + (problem == null ? "" : ",problem=" + problem));
             }
         }
     }

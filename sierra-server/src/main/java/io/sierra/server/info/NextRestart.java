@@ -3,6 +3,7 @@ package io.sierra.server.info;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Partition;
 import io.sierra.server.info.internal.ClusterNodes;
+import io.sierra.server.info.internal.QuorumReport;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -123,6 +124,19 @@ public record NextRestart(Answer answer, String reason) {
             }
         }
         return lagOf(before, firstReport, answers);
+    }
+
+    /** Returns this result, unless a node reports an obstacle beside its cluster status. */
+    public NextRestart unless(QuorumReport quorums, boolean hasDuplicates) {
+        List<Partition> stalled = quorums.withoutQuorum();
+        if (answer != Answer.READY || (stalled.isEmpty() && !hasDuplicates)) {
+            return this;
+        }
+        return new NextRestart(
+                Answer.WAIT,
+                hasDuplicates
+                        ? "a second process with the index of a node would replace that node"
+                        : "partition %d has no quorum".formatted(stalled.getFirst().id()));
     }
 
     /** Returns the result if one node's status is enough to determine it, or else null. */

@@ -4,6 +4,7 @@ import static io.sierra.server.text.internal.ExceptionText.withoutClassNames;
 
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.ErrorCode;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.reply.Failure.AllocationFailed;
@@ -44,6 +45,8 @@ public final class ErrorReplies {
                     ErrorCode.ACTORSTOPPED.name());
 
     private static final Pattern NOTHING_DONE = Pattern.compile("; (nothing was done|try again).*");
+
+    private static final Pattern TRY_AGAIN = Pattern.compile("(?s)^((?:EXECABORT )?TRYAGAIN ).*");
 
     private ErrorReplies() {}
 
@@ -214,6 +217,16 @@ public final class ErrorReplies {
         return (RETRYABLE_CODES.contains(code) ? ErrorCode.READERR.name() : code)
                 + (' ' + reason)
                 + "; the events of this transaction are stored";
+    }
+
+    /** Replaces the cause of a {@code TRYAGAIN} error, which on a fenced node is the fence. */
+    @Internal
+    public static String onFencedNode(String text) {
+        return TRY_AGAIN
+                .matcher(text)
+                .replaceFirst(
+                        "$1this node is fenced, and `sierradb cluster status` names the cause;"
+                                + " nothing was done, try another node");
     }
 
     /** Returns the error for a consumer group member that timed out and lost its assignment. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.entry;
 
 import io.sierra.cluster.ClusterStatus.Partition;
+import io.sierra.server.info.internal.QuorumReport;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.FakeNode;
 import java.util.List;
@@ -124,7 +125,7 @@ final class ClusterInfoTest {
 
     @Test
     void health_reportsPartitionsWithoutLeaderOrQuorum() {
-        assertThat(health().state()).isEqualTo("ok");
+        assertThat(state()).isEqualTo("ok");
         assertThat(health().isServing()).isTrue();
         assertThat(ids(health().ledBy(1))).containsExactly(1, 4);
 
@@ -136,11 +137,11 @@ final class ClusterInfoTest {
 
         cluster.down = Set.of();
         cluster.refusals = List.of("", "its data belongs to another cluster", "");
-        assertThat(health().state()).isEqualTo("incomplete");
+        assertThat(state()).isEqualTo("incomplete");
         assertThat(ids(health().withoutLeader())).containsExactly(1, 4);
 
         cluster.waitsFor = List.of(2);
-        assertThat(health().state()).isEqualTo("waiting");
+        assertThat(state()).isEqualTo("waiting");
         assertThat(health().isServing()).isFalse();
     }
 
@@ -171,5 +172,9 @@ final class ClusterInfoTest {
 
     private static List<Integer> ids(List<Partition> partitions) {
         return partitions.stream().map(Partition::id).toList();
+    }
+
+    private String state() {
+        return health().state(new QuorumReport(health().status(), List.of()));
     }
 }

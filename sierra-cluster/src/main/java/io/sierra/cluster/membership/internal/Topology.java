@@ -33,6 +33,9 @@ public record Topology(
     /** First protocol version in which nodes exchange zones and topologies. */
     public static final int FIRST_PROTOCOL = 8;
 
+    /** The bit of {@code number} that marks a pending removal. 0.5.0 cannot store a new field. */
+    private static final long PENDING = 1L << 32;
+
     /** Total order, in which a removal wins over a concurrent change of zones. */
     private static final Comparator<Topology> ORDER =
             Comparator.comparingLong(Topology::resizeNumber)
@@ -89,6 +92,16 @@ public record Topology(
                     "the node count N must be between 2 and %d, but got %d"
                             .formatted(Terms.MAX_NODES, nodeCount));
         }
+    }
+
+    /** Returns true if the last step is a removal that a majority has yet to adopt. */
+    boolean awaitsMajority() {
+        return (number & PENDING) != 0;
+    }
+
+    /** Inverts {@link #awaitsMajority}. The result outranks this topology and its rivals. */
+    Topology withNextPhase() {
+        return new Topology(number + PENDING, resizeNumber, steps);
     }
 
     public boolean exists() {

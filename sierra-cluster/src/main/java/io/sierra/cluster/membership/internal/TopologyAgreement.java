@@ -25,6 +25,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,7 +54,9 @@ public final class TopologyAgreement {
 
     /** Follows the fields of a {@link Hello}, where older releases ignore it. */
     record Announcement(
-            @JsonProperty("zone") String zone, @JsonProperty("topology") Topology topology) {}
+            @JsonProperty("zone") String zone,
+            @JsonProperty("topology") Topology topology,
+            @JsonProperty("report") @Nullable NodeReport report) {}
 
     record Stored(
             @JsonProperty("cluster_id") @Nullable UUID clusterId,
@@ -79,12 +82,12 @@ public final class TopologyAgreement {
         return cluster.equals(stored.clusterId) ? stored.topology : Topology.NONE;
     }
 
-    /** Encodes a handshake, followed by this node's zone and topology. */
-    public byte[] encode(Hello hello) {
+    /** Encodes a handshake, followed by this node's zone, topology and report. */
+    public byte[] encode(Hello hello, @Nullable NodeReport report) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         bytes.writeBytes(hello.encode());
         try {
-            JSON.writeValue(bytes, new Announcement(zone, membership.topology()));
+            JSON.writeValue(bytes, new Announcement(zone, membership.topology(), report));
         } catch (IOException e) {
             throw new UncheckedIOException(e); // cannot happen with an in-memory stream
         }
@@ -94,13 +97,23 @@ public final class TopologyAgreement {
     /** Decodes a node's handshake, and records the node's zone and topology. */
     public Hello decode(int node, byte[] bytes) throws IOException {
         Hello hello = Hello.decode(bytes);
-        int start = hello.encode().length;
-        announcements.remove(node);
-        if (start < bytes.length) {
-            announcements.put(
-                    node, JSON.readValue(bytes, start, bytes.length - start, Announcement.class));
-        }
+        Announcement announced = announcementIn(bytes, hello);
+        announcements.compute(node, (_, _) -> announced);
         return hello;
+    }
+
+    /** Returns the report that follows {@code hello} in a handshake; null for an older release. */
+    public static @Nullable NodeReport reportIn(byte[] bytes, Hello hello) throws IOException {
+        Announcement announced = announcementIn(bytes, hello);
+        return announced == null ? null : announced.report;
+    }
+
+    private static @Nullable Announcement announcementIn(byte[] bytes, Hello hello)
+            throws IOException {
+        int start = hello.encode().length;
+        return start < bytes.length
+                ? JSON.readValue(bytes, start, bytes.length - start, Announcement.class)
+                : null;
     }
 
     /** Returns the zone that a node announced last, or else its agreed zone; empty if none. */
@@ -138,10 +151,17 @@ public final class TopologyAgreement {
                                     .anyMatch(node -> !zoneOf(node).isEmpty());
             latest = isZoneMissing ? current : after(wanted, membership.resize().number());
         }
-        boolean isSettled = !removals.isEmpty() && latest.equals(current) && isAdoptedByLiveNodes();
-        if (isSettled) {
-            // Outranks a concurrent removal that a node stored just before it went down.
-            latest = new Topology(current.number() + 1, current.resizeNumber(), current.steps());
+        if (latest.equals(current) && current.awaitsMajority() && isAdoptedByLiveNodes()) {
+            // Outranks a concurrent removal that a minority has stored.
+            latest = current.withNextPhase();
+        }
+        if (latest.equals(current) && !removals.isEmpty() && isAdoptedByLiveNodes()) {
+            boolean isLatest =
+                    membership.resize().number() == current.resizeNumber()
+                            && membership.resize().nodeCount() == currentStep().zones().size();
+            removals.forEach(
+                    (node, outcome) -> outcome.complete(isLatest && current.excludes(node)));
+            removals.clear();
         }
         if (latest.equals(current)) {
             return false;
@@ -155,18 +175,29 @@ public final class TopologyAgreement {
                     e);
         }
         membership.onTopology(latest);
-        if (isSettled) {
-            removals.forEach((node, outcome) -> outcome.complete(current.excludes(node)));
-            removals.clear();
-        }
         return true;
     }
 
+    /** Returns true if all live nodes agree, and are a majority, also before a pending step. */
     private boolean isAdoptedByLiveNodes() {
-        return hasMajority(currentStep().zones().keySet())
-                && announcements.entrySet().stream()
-                        .filter(peer -> isLive(peer.getKey()))
-                        .allMatch(peer -> peer.getValue().topology.equals(membership.topology()));
+        return membership.topology().steps().reversed().stream()
+                        .limit(membership.topology().awaitsMajority() ? 2 : 1)
+                        .allMatch(step -> isMajority(step.zones().keySet(), this::isLive))
+                && announcements.keySet().stream().filter(this::isLive).allMatch(this::hasAdopted);
+    }
+
+    /** Returns true if a node is live, and has this node's topology and resize request. */
+    private boolean hasAdopted(int node) {
+        Hello hello = membership.helloOf(node);
+        Announcement announced = announcements.get(node);
+        if (isSelf(node)) {
+            return membership.resize().equals(membership.latestResize());
+        }
+        return isLive(node)
+                && hello != null
+                && announced != null
+                && hello.resize().equals(membership.resize())
+                && announced.topology.equals(membership.topology());
     }
 
     /** Returns true if all target nodes are up, want the same size and have the same topology. */
@@ -275,8 +306,9 @@ public final class TopologyAgreement {
         if (zones.size() < minNodes) {
             throw new IllegalArgumentException(
                     refusal
-                            + "the cluster needs at least %d nodes for its replicas; add a node first"
-                                    .formatted(minNodes));
+                            + "the cluster needs at least %d nodes for its replicas. "
+                                    .formatted(minNodes)
+                            + remedyForTooFewNodes(node));
         }
         List<Integer> outdated =
                 outdatedNodes().filter(other -> isLive(other) || zones.containsKey(other)).toList();
@@ -286,26 +318,55 @@ public final class TopologyAgreement {
         for (int id = 0; id < voters.size(); id++) {
             List<Integer> holders = voters.get(id);
             boolean isAffected = holders.isEmpty() || holders.contains(node);
-            if (isAffected && !(hasMajority(holders) && hasLeader.test(id))) {
+            if (isAffected && !(isMajority(holders, this::isLive) && hasLeader.test(id))) {
                 throw new IOException(
                         refusal
                                 + "partition %d has no leader with a quorum, so the removal could lose events. Start the nodes that are down, or see `sierradb cluster recover-partitions`"
                                         .formatted(id));
             }
         }
-        if (!membership.size().isAgreed() || !hasMajority(zones.keySet())) {
-            throw new IOException(
-                    refusal
-                            + "all nodes must have joined the cluster once, and a majority of the"
-                            + " remaining nodes must be up");
+        if (!membership.size().isAgreed()) {
+            throw new IOException(refusal + "start all nodes, which must join the cluster once");
         }
-        return append(
-                new Step(Math.min(current.replicationFactor(), zones.size()), zones),
-                membership.latestResize().number() + 1);
+        // Two halves of the cluster would each be a majority of the nodes that remain.
+        for (Collection<Integer> nodes : List.of(current.zones().keySet(), zones.keySet())) {
+            if (!isMajority(nodes, this::isLive)) {
+                throw new IOException(
+                        refusal
+                                + "more than half of the nodes %s must be up. Start or replace the nodes that are down"
+                                        .formatted(nodes));
+            }
+            if (membership.topology().awaitsMajority() || !isMajority(nodes, this::hasAdopted)) {
+                throw new IOException(
+                        refusal
+                                + "the previous change is not confirmed yet. Start or replace any"
+                                + " node that is down, and repeat the command");
+            }
+        }
+        Topology next =
+                append(
+                        new Step(Math.min(current.replicationFactor(), zones.size()), zones),
+                        membership.latestResize().number() + 1);
+        return next.withNextPhase();
     }
 
-    private boolean hasMajority(Collection<Integer> nodes) {
-        return 2 * nodes.stream().filter(this::isLive).count() > nodes.size();
+    /** A resize waits for all nodes, so a node that is down can only be replaced. */
+    private String remedyForTooFewNodes(int node) {
+        int count = currentStep().zones().size() + 1;
+        List<Integer> nodes = Topology.resized(currentStep().zones().keySet(), count);
+        int added =
+                nodes.stream()
+                        .filter(it -> !currentStep().zones().containsKey(it))
+                        .findFirst()
+                        .orElseThrow();
+        return isLive(node)
+                ? "First start an empty node with --node-index %d --node-count %d, and run `sierradb cluster resize %d`"
+                        .formatted(added, nodes.getLast() + 1, count)
+                : "To replace the node, start an empty node with --node-index %d".formatted(node);
+    }
+
+    private static boolean isMajority(Collection<Integer> nodes, Predicate<Integer> counts) {
+        return 2 * nodes.stream().filter(counts).count() > nodes.size();
     }
 
     /** Stores and applies the result of {@link #planRemoval}. */
@@ -316,7 +377,7 @@ public final class TopologyAgreement {
 
     /**
      * Completes once all live nodes, which must be a majority, have the same topology. The result
-     * is false if a concurrent change has replaced the removal.
+     * is false if a concurrent change has replaced or followed the removal.
      */
     public Future<Boolean> outcomeOfRemoval(int node) {
         return removals.computeIfAbsent(node, _ -> new CompletableFuture<>());

@@ -8,4 +8,7 @@ package io.sierra.cluster.partition.internal;
 public record Fence(String reason) {
     /** Starts every reason for rejecting a node because of the origin of its data directory. */
     public static final String FOREIGN_DATA = "its data ";
+
+    /** Precedes the reason in the status of another node that is fenced. */
+    public static final String OF_OTHER_NODE = "it is fenced: ";
 }

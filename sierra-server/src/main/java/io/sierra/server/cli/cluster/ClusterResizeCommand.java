@@ -2,13 +2,10 @@ package io.sierra.server.cli.cluster;
 
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Member;
-import io.sierra.server.cli.transfer.ServerInfo;
-import io.sierra.server.info.ClusterInfo;
 import io.sierra.server.info.internal.ClusterNodes;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -46,10 +43,13 @@ final class ClusterResizeCommand extends NodeChangeCommand {
 
     @Override
     String confirmation() throws IOException {
-        Optional<ClusterStatus> status =
-                ClusterInfo.parse(ServerInfo.section(server(), "cluster", TIMEOUT));
         return "resizing the cluster to %d nodes%s"
-                .formatted(nodes, status.map(this::nextStep).orElse(""));
+                .formatted(nodes, status().map(this::nextStep).orElse(""));
+    }
+
+    @Override
+    int nodeCountAfter(ClusterStatus before) {
+        return nodes;
     }
 
     private String nextStep(ClusterStatus status) {

@@ -10,9 +10,11 @@ import io.sierra.server.info.ClusterInfo;
 import io.sierra.server.info.Contact;
 import io.sierra.server.info.NextRestart;
 import io.sierra.server.info.internal.ClusterNodes;
+import io.sierra.server.info.internal.QuorumReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +44,11 @@ final class ClusterStatusClient {
     private final RemoteServer seed;
     private final Map<Integer, ZoneReport> zones = new TreeMap<>();
     private final Map<Integer, String> warnings = new TreeMap<>();
+    private final Map<Integer, QuorumReport> quorums = new TreeMap<>();
+
+    /** Nodes that have reported a second process with the index of a node. */
+    private final Set<Integer> seeDuplicates = new HashSet<>();
+
     private final Set<Integer> unwritable = new HashSet<>();
     private final Map<Integer, ColdStorageUsage> archives = new TreeMap<>();
     private final Map<Integer, Long> clockJumps = new TreeMap<>();
@@ -121,7 +128,17 @@ final class ClusterStatusClient {
 
     /** Decides whether the next node can be restarted, from two successive rounds of queries. */
     NextRestart nextRestart(List<ClusterStatus> before, List<ClusterStatus> now) {
-        return NextRestart.of(before, now, unwritable, this::contactOf, rejections);
+        return NextRestart.of(before, now, unwritable, this::contactOf, rejections)
+                .unless(quorumsOf(now.getFirst()), hasDuplicates());
+    }
+
+    /** Returns the quorums as of the last response of the node that reported {@code status}. */
+    QuorumReport quorumsOf(ClusterStatus status) {
+        return Objects.requireNonNull(quorums.get(status.nodeIndex()));
+    }
+
+    boolean hasDuplicates() {
+        return !Collections.disjoint(seeDuplicates, responding.keySet());
     }
 
     /** Returns a warning if only some of the responding nodes require a password. */
@@ -178,6 +195,12 @@ final class ClusterStatusClient {
                     archives.compute(
                             of.nodeIndex(), (_, _) -> ColdStorageUsage.in(info).orElse(null)));
             status.ifPresent(of -> zones.put(of.nodeIndex(), ZoneReport.parse(info)));
+            status.ifPresent(of -> quorums.put(of.nodeIndex(), QuorumReport.parse(of, info)));
+            status.map(ClusterStatus::nodeIndex)
+                    .ifPresent(
+                            info.contains("\ncluster_duplicate_nodes:")
+                                    ? seeDuplicates::add
+                                    : seeDuplicates::remove);
             Matcher warning = WARNING.matcher(info);
             status.ifPresent(of ->
                     warnings.compute(

@@ -1,16 +1,19 @@
 package io.sierra.server.cli.cluster;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.cluster.ClusterStatus;
 import io.sierra.protocol.internal.ErrorKinds;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.transfer.RemoteCommand;
 import io.sierra.server.cli.transfer.ServerInfo;
+import io.sierra.server.info.ClusterInfo;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
@@ -28,15 +31,24 @@ abstract class NodeChangeCommand extends RemoteCommand {
     /** Describes the accepted change and the operator's next step. */
     abstract String confirmation() throws IOException;
 
+    /** Returns the number of nodes after the change. */
+    abstract int nodeCountAfter(ClusterStatus before);
+
+    Optional<ClusterStatus> status() throws IOException {
+        return ClusterInfo.parse(ServerInfo.section(server(), "cluster", TIMEOUT));
+    }
+
     @Override
     public final Integer call() {
         try {
+            Optional<ClusterStatus> before = statusIfPermitted();
             if (isDryRun) {
                 printPlan();
             } else {
                 ServerInfo.ask(server(), TIMEOUT, request().toArray());
                 out().println(confirmation());
             }
+            before.ifPresent(this::warnOfFewerReplicas);
             out().flush();
             return 0;
         } catch (IOException e) {
@@ -44,6 +56,25 @@ abstract class NodeChangeCommand extends RemoteCommand {
             throw e instanceof RespValue.RefusedException && error.startsWith("ERR ")
                     ? new CommandFailedException(reasonOf(error), e)
                     : server().failure(e);
+        }
+    }
+
+    /** A user may have permission for the change, but not for {@code INFO}. */
+    private Optional<ClusterStatus> statusIfPermitted() throws IOException {
+        try {
+            return status();
+        } catch (RespValue.RefusedException _) {
+            return Optional.empty();
+        }
+    }
+
+    private void warnOfFewerReplicas(ClusterStatus before) {
+        int replicas = nodeCountAfter(before);
+        if (replicas < before.replicationFactor()) {
+            out().printf(
+                            "warning: each partition keeps only %d of its %d replicas, so the"
+                                    + " failure of any node stops appends%n",
+                            replicas, before.replicationFactor());
         }
     }
 

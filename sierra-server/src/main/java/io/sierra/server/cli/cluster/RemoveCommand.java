@@ -1,5 +1,6 @@
 package io.sierra.server.cli.cluster;
 
+import io.sierra.cluster.ClusterStatus;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -25,6 +26,11 @@ final class RemoveCommand extends NodeChangeCommand {
     @Override
     List<String> request() {
         return List.of("ERESIZE", "REMOVE", "" + index);
+    }
+
+    @Override
+    int nodeCountAfter(ClusterStatus before) {
+        return before.nodeCount() - 1;
     }
 
     @Override

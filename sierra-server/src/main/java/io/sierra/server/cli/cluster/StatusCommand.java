@@ -15,7 +15,10 @@ import io.sierra.server.info.NextRestart;
 import io.sierra.server.retention.internal.ClockWarning;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -36,9 +39,9 @@ import picocli.CommandLine.Option;
         exitCodeList = {
             "0:Every partition has a leader. With --watch: all partition moves are also complete."
                     + " With --wait: you can restart the next node.",
-            "1:A partition has no leader, a node runs with data that is not from this cluster, or"
-                + " the server does not respond. With --wait: a restart is not safe, or the timeout"
-                + " expired.",
+            "1:A partition has no leader or no quorum, a process has another cluster's data or"
+                + " another node's index, or the server does not respond. With --wait: a restart is"
+                + " not safe, or the timeout expired.",
             "2:Invalid usage.",
             "3:With --wait: a node cannot be queried, because it has no known TLS address or"
                     + " accepts only TLS."
@@ -116,17 +119,20 @@ final class StatusCommand extends RemoteCommand {
             print(client, statuses);
         }
         out().flush();
-        return watch ? watch(client, statuses) : exitCodeOf(status);
+        return watch ? watch(client, statuses) : exitCodeOf(status, client);
     }
 
-    private static int exitCodeOf(ClusterStatus status) {
+    private static int exitCodeOf(ClusterStatus status, ClusterStatusClient client) {
         boolean isSplit =
                 status.nodes().stream()
                         .anyMatch(node ->
                                 node.index() == status.nodeIndex()
                                         ? !node.refusal().isEmpty()
                                         : node.refusal().startsWith(Fence.FOREIGN_DATA));
-        return new ClusterHealth(status).isServing() && !isSplit ? 0 : 1;
+        boolean isServing =
+                new ClusterHealth(status).isServing()
+                        && client.quorumsOf(status).withoutQuorum().isEmpty();
+        return isServing && !isSplit && !client.hasDuplicates() ? 0 : 1;
     }
 
     /** Warns on standard error, for modes in which scripts parse standard output. */
@@ -143,14 +149,23 @@ final class StatusCommand extends RemoteCommand {
             throws InterruptedException {
         UnusedNodeReport unusedNodes = UnusedNodeReport.of(statuses.getFirst(), server());
         long nowMillis = System.currentTimeMillis();
-        new StatusReport(statuses.getFirst(), statuses, unusedNodes, client::contactOf, nowMillis)
+        new StatusReport(
+                        client.quorumsOf(statuses.getFirst()),
+                        statuses,
+                        unusedNodes,
+                        client::contactOf,
+                        nowMillis)
                 .print(out());
         client.zonesOf(statuses.getFirst()).print(out());
         client.clockJumps()
                 .forEach((node, millis) ->
                         out().printf("%n%s%n", ClockWarning.of("node " + node, millis)));
+        Map<String, List<Integer>> nodesByWarning = new LinkedHashMap<>();
         client.warnings()
-                .forEach((node, text) -> out().printf("%nnode %d warns: %s%n", node, text));
+                .forEach((node, text) ->
+                        nodesByWarning.computeIfAbsent(text, _ -> new ArrayList<>()).add(node));
+        nodesByWarning.forEach((text, nodes) ->
+                out().printf("%nnode %s warns: %s%n", StatusReport.indexes(nodes), text));
         client.passwordWarning().ifPresent(warning -> out().printf("%n%s%n", warning));
         if (!client.archives().isEmpty()) {
             out().println();

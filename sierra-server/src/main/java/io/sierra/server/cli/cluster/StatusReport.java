@@ -3,16 +3,20 @@ package io.sierra.server.cli.cluster;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Member;
 import io.sierra.cluster.ClusterStatus.Partition;
+import io.sierra.cluster.internal.Quorum;
 import io.sierra.cluster.membership.Release;
+import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.server.info.ClusterHealth;
 import io.sierra.server.info.Contact;
 import io.sierra.server.info.Lag;
+import io.sierra.server.info.internal.QuorumReport;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +30,7 @@ final class StatusReport {
     private static final String ROW = "%4s %-5s %-20s %-21s %-21s %-10s %9s %5s %9s%n";
 
     private final ClusterStatus status;
+    private final QuorumReport quorums;
     private final ClusterHealth health;
     private final Map<Integer, Long> lag;
     private final PartitionMoveProgress moveProgress;
@@ -34,14 +39,15 @@ final class StatusReport {
     private final Function<Member, Contact> contacts;
     private final long nowMillis;
 
-    /** Creates a report of one node's {@code status}, with the lag from all {@code statuses}. */
+    /** Creates a report of one node's view, with the lag from all {@code statuses}. */
     StatusReport(
-            ClusterStatus status,
+            QuorumReport quorums,
             Collection<ClusterStatus> statuses,
             UnusedNodeReport unusedNodes,
             Function<Member, Contact> contacts,
             long nowMillis) {
-        this.status = status;
+        this.quorums = quorums;
+        this.status = quorums.status();
         this.health = new ClusterHealth(status);
         this.lag = Lag.of(statuses);
         this.moveProgress = PartitionMoveProgress.of(health.toMove(), statuses);
@@ -61,7 +67,7 @@ final class StatusReport {
                 "lag");
         status.nodes().forEach(member -> print(member, out));
         list("no leader", health.withoutLeader(), StatusReport::idOf, out);
-        list("no quorum", health.withoutMajority(), StatusReport::idOf, out);
+        printQuorums(out);
         list(
                 "fewer than %d replicas".formatted(status.replicationFactor()),
                 health.withFewCopies(),
@@ -76,18 +82,22 @@ final class StatusReport {
         status.nodes().stream()
                 .filter(member -> !member.refusal().isEmpty())
                 .forEach(member ->
-                        out.printf(
-                                "%nnode %d is %s: %s%n",
-                                member.index(),
-                                member.index() == status.nodeIndex()
-                                        ? "fenced"
-                                        : "incompatible with node " + status.nodeIndex(),
-                                member.refusal()));
+                        out.printf("%nnode %d is %s%n", member.index(), refusalOf(member)));
         health.wrongClocks()
                 .forEach((node, millis) ->
                         out.printf(
                                 "%nthe clock of node %d is %.1f seconds %s the other nodes%n",
                                 node, Math.abs(millis) / 1e3, millis > 0 ? "ahead of" : "behind"));
+    }
+
+    private String refusalOf(Member member) {
+        String refusal = member.refusal();
+        if (refusal.startsWith(Fence.OF_OTHER_NODE)) {
+            return "fenced: " + refusal.substring(Fence.OF_OTHER_NODE.length());
+        }
+        return member.index() == status.nodeIndex()
+                ? "fenced: " + refusal
+                : "incompatible with node %d: %s".formatted(status.nodeIndex(), refusal);
     }
 
     private String summary() {
@@ -98,10 +108,39 @@ final class StatusReport {
                             .map(String::valueOf)
                             .collect(Collectors.joining(" and node "));
         }
+        if (health.isServing() && !quorums.withoutQuorum().isEmpty()) {
+            return "%d of %d partitions have no quorum and reject appends"
+                    .formatted(quorums.withoutQuorum().size(), partitions);
+        }
         return health.isServing()
                 ? "all %d partitions have a leader".formatted(partitions)
                 : "%d of %d partitions have no leader and reject appends"
                         .formatted(health.withoutLeader().size(), partitions);
+    }
+
+    private void printQuorums(PrintWriter out) {
+        if (!quorums.isChecked()) {
+            list("no quorum", quorums.withoutQuorum(), StatusReport::idOf, out);
+            return;
+        }
+        Map<Quorum, List<Partition>> byCause = new EnumMap<>(Quorum.class);
+        for (Partition partition : status.partitions()) {
+            if (partition.leader() < 0 || quorums.of(partition) != Quorum.PRESENT) {
+                byCause.computeIfAbsent(quorums.of(partition), _ -> new ArrayList<>())
+                        .add(partition);
+            }
+        }
+        byCause.forEach((quorum, partitions) -> {
+            boolean isElecting = quorum == Quorum.PRESENT;
+            list(
+                    isElecting ? "electing a leader" : "no quorum",
+                    partitions,
+                    StatusReport::idOf,
+                    out);
+            if (!isElecting) {
+                out.println("  " + quorum.advice());
+            }
+        });
     }
 
     private void printMoves(PrintWriter out) {

@@ -135,7 +135,7 @@ public final class ClientSubscription implements Subscriber {
     }
 
     void writeError(String text, RespWriter out) {
-        format.error(id(), text, out);
+        format.error(id(), connection.explained(text), out);
     }
 
     /** Called on the event loop when the flow control may have capacity again. */

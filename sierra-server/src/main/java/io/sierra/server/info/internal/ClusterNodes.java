@@ -17,6 +17,14 @@ public final class ClusterNodes {
                 .orElseGet(() -> Member.unseen(index));
     }
 
+    /** Returns true if too few voters would take part after some further failures. */
+    public static boolean lacksMajority(
+            ClusterStatus status, ClusterStatus.Partition partition, int extraFailures) {
+        List<Integer> voters = partition.voters();
+        long present = voters.stream().filter(node -> get(status, node).takesPart()).count();
+        return !voters.isEmpty() && 2 * (present - extraFailures) <= voters.size();
+    }
+
     /** Returns the nodes of the agreed cluster, without the nodes that are joining or leaving. */
     public static List<Integer> assigned(ClusterStatus status) {
         Stream<Integer> withReplicas =

@@ -1,0 +1,15 @@
+package io.sierra.cluster.internal;
+
+/**
+ * A running process that has the index of a member, and is therefore excluded.
+ *
+ * @param address the cluster address of the excluded process
+ * @param isForeign whether the process has the data of another cluster
+ */
+public record DuplicateProcess(int node, String address, boolean isForeign) {
+    /** Returns the cause and the remedy, for the operator. */
+    public String advice() {
+        return "the process at %s also has node index %d%s, and is excluded: stop that process"
+                .formatted(address, node, isForeign ? ", belongs to another cluster" : "");
+    }
+}

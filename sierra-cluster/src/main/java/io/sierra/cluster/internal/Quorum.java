@@ -1,0 +1,28 @@
+package io.sierra.cluster.internal;
+
+/** Whether enough voters of a partition can commit. Later constants are more severe. */
+public enum Quorum {
+    /** A partition in this state that has no leader is electing one. */
+    PRESENT(""),
+    UNKNOWN(
+            "no running node has reported a replica. Start the nodes that are down. If all nodes"
+                    + " are up, run `sierradb cluster recover-partitions`"),
+    UNAVAILABLE(
+            "too many replicas are down or cannot be written. Start the nodes that are down, and"
+                    + " repair full or failed disks. If disks are permanently lost, start their"
+                    + " nodes with empty data directories"),
+    LOST(
+            "too many replicas were on disks that have been replaced. Restart those nodes with"
+                    + " their old disks, or run `sierradb cluster recover-partitions`");
+
+    private final String advice;
+
+    Quorum(String advice) {
+        this.advice = advice;
+    }
+
+    /** Returns the cause and the remedy, for the operator; empty if the quorum is present. */
+    public String advice() {
+        return advice;
+    }
+}

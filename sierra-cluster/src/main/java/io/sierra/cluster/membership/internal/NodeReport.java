@@ -1,0 +1,57 @@
+package io.sierra.cluster.membership.internal;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.sierra.cluster.internal.Quorum;
+import io.sierra.cluster.membership.Hello;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The part of a handshake that describes the state of a process. Releases before 0.6.0 send none.
+ *
+ * @param fence why the process is fenced; empty if it is not
+ * @param hasQuorum whether a majority of the voters of any local replica is running, fenced or not
+ * @param offline the partitions whose local replicas cannot store entries
+ * @param withoutQuorum by partition id, the local replicas that can neither hear nor elect a leader
+ * @param claims the other processes that share an index; empty while the sender is fenced
+ */
+public record NodeReport(
+        @JsonProperty("fence") String fence,
+        @JsonProperty("has_quorum") boolean hasQuorum,
+        @JsonProperty("offline") Set<Integer> offline,
+        @JsonProperty("without_quorum") Map<Integer, Quorum> withoutQuorum,
+        @JsonProperty("claims") List<Claim> claims) {
+
+    /** The report of a process that has just started. */
+    public static final NodeReport NONE = new NodeReport("", false, Set.of(), Map.of(), List.of());
+
+    /**
+     * The sender's opinion of one of several processes that have the same index.
+     *
+     * @param disk identifies the process, together with {@code startedAtMillis}
+     * @param votes the number of the sender's replicas that list the disk as a voter
+     */
+    public record Claim(
+            @JsonProperty("node") int node,
+            @JsonProperty("disk") long disk,
+            @JsonProperty("started_at_millis") long startedAtMillis,
+            @JsonProperty("address") String address,
+            @JsonProperty("votes") int votes,
+            @JsonProperty("verdict") Verdict verdict) {
+
+        public boolean isOf(int index, Hello process) {
+            return node == index
+                    && disk == process.incarnation()
+                    && startedAtMillis == process.startedAtMillis();
+        }
+    }
+
+    /** Whether the sender treats a process as the member. */
+    public enum Verdict {
+        /** The sender may not have heard from all processes yet. */
+        OPEN,
+        ACCEPTED,
+        REJECTED
+    }
+}
