@@ -1,25 +1,48 @@
 package io.sierra.cluster.replica;
 
 import io.sierra.cluster.sim.ReplicationSimulation;
+import io.sierra.cluster.writers.MembershipSimulation;
 import io.sierra.storage.Simulation;
 import io.sierra.storage.SimulationLauncher;
+import io.sierra.storage.SimulationTrace;
+import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Command-line entry point for the cluster simulations; see {@link SimulationLauncher}. */
 final class ClusterSimulationMain {
     static final String CLUSTER = "--cluster";
+    static final String MEMBERSHIP = "--membership";
     private static final String PROTOCOL = "--protocol";
+
+    private static final long FIRST_SEED_WITH_MEMBERSHIP = 30_000;
 
     private ClusterSimulationMain() {}
 
     public static void main(String[] args) throws Exception {
-        boolean isProtocol = List.of(args).contains(PROTOCOL);
-        String option = isProtocol ? PROTOCOL : CLUSTER;
+        String option =
+                Stream.of(PROTOCOL, MEMBERSHIP)
+                        .filter(List.of(args)::contains)
+                        .findFirst()
+                        .orElse(CLUSTER);
         Simulation simulation =
-                isProtocol ? ReplicationSimulation::tell : ClusterStoreSimulation::tell;
+                switch (option) {
+                    case PROTOCOL -> ReplicationSimulation::tell;
+                    case MEMBERSHIP -> MembershipSimulation::run;
+                    default -> ClusterSimulationMain::runCluster;
+                };
         String[] others =
                 Arrays.stream(args).filter(arg -> !arg.equals(option)).toArray(String[]::new);
         SimulationLauncher.run(option, simulation, others);
+    }
+
+    /** Gives one in four random seeds to the simulation of the membership. */
+    private static void runCluster(long seed, SimulationTrace trace) throws IOException {
+        if (seed >= FIRST_SEED_WITH_MEMBERSHIP && seed % 4 == 3) {
+            MembershipSimulation.run(seed, trace);
+        } else {
+            ClusterStoreSimulation.tell(seed, trace);
+        }
     }
 }

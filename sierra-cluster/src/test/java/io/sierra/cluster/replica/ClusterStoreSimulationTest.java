@@ -2,6 +2,7 @@ package io.sierra.cluster.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.writers.MembershipSimulation;
 import io.sierra.storage.SimulationRun;
 import io.sierra.storage.SimulationTrace;
 import io.sierra.testing.IntegrationTest;
@@ -38,6 +39,16 @@ final class ClusterStoreSimulationTest {
         simulate(
                 RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_ZONES / 2, 1)
                         .map(seed -> 2 * seed));
+    }
+
+    @Test
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    @ScaledTest
+    void withDuplicatesAndForeignClusters_theMembersServe_andTheStatusIsTrue() {
+        SimulationRun.assertPasses(
+                ClusterSimulationMain.MEMBERSHIP,
+                MembershipSimulation::run,
+                RandomTestSeeds.from(0, 4, 30));
     }
 
     private static void simulate(LongStream seeds) {
