@@ -1,5 +1,6 @@
 package io.sierra.server.access;
 
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -117,7 +118,17 @@ public record User(
     }
 
     public boolean seesWholeStore() {
-        return seesEveryStream() && commands.allows(ADMIN_COMMAND);
+        return seesEveryStream() && readsUsers();
+    }
+
+    /** A backup needs the password hashes, but a wildcard must not grant them by accident. */
+    private boolean readsUsers() {
+        return commands.allows(ADMIN_COMMAND)
+                || (commands.allows("ecut")
+                        && streams.stream()
+                                .anyMatch(p ->
+                                        p.isForReading()
+                                                && p.text().equals(OwnStreams.USERS.toString())));
     }
 
     public boolean sees(StreamId stream) {
@@ -183,7 +194,7 @@ public record User(
             if ((forWriting ? pattern.isForWriting() : pattern.isForReading())
                     && pattern.names().matches(streamId, length)) {
                 return !StreamUserStore.isStream(streamId, length)
-                        || commands.allows(ADMIN_COMMAND);
+                        || (forWriting ? commands.allows(ADMIN_COMMAND) : readsUsers());
             }
         }
         return false;

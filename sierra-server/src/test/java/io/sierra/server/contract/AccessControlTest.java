@@ -294,6 +294,7 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
     @ParameterizedTest
     @CsvSource({
         "~* +@read +ecut +acl|setuser,   %6",
+        "%R~* %R~$users +@read +ecut,    %6",
         "%R~* +@all -slowlog,            %6",
         "~* +@read +ecut,                -NOPERM a backup needs permission to read all streams",
         "~order-* +@all,                 -NOPERM a backup needs permission to read all streams",
@@ -303,6 +304,16 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
         makeAlice(rules.split(" "));
         try (RespClient alice = asAlice()) {
             assertThat(alice.call("ECUT")).startsWith(answer.replace("%6", "*12"));
+        }
+    }
+
+    @Test
+    void backupUser_readsTheUsersButCannotChangeThem() throws IOException {
+        makeAlice("%R~*", "%R~$users", "+@read", "+ecut");
+        try (RespClient alice = asAlice()) {
+            assertThat(alice.call("ESCAN", "$users", "-", "+"))
+                    .isEqualTo(client.call("ESCAN", "$users", "-", "+"));
+            assertThat(alice.call("ACL", "SETUSER", "alice", "+@all")).startsWith("-NOPERM");
         }
     }
 
