@@ -332,6 +332,21 @@ public final class LocalNode implements Node {
         return writers.cut();
     }
 
+    @Internal
+    @Override
+    public ConsistentSnapshot snapshotOfAvailable() throws IOException {
+        ConsistentSnapshot cut = writers.cutOfAvailable();
+        List<Long> ends = new ArrayList<>(cut.ends());
+        for (int id = 0; id < ends.size(); id++) {
+            ends.set(id, failureOf(id) == null ? ends.get(id) : -1);
+        }
+        if (ends.stream().allMatch(end -> end < 0)) {
+            throw new IOException("no partition is available: check the server's log");
+        }
+        return new ConsistentSnapshot(
+                cut.storeId(), cut.segmentSizeBytes(), cut.features(), ends, cut.isOfOneInstant());
+    }
+
     /**
      * @deprecated Use {@link #consistentSnapshot}.
      */

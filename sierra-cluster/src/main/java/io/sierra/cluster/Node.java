@@ -131,6 +131,12 @@ public interface Node extends AutoCloseable {
         return cut();
     }
 
+    /** Like {@link #consistentSnapshot}, but the end of an unavailable partition is -1. */
+    @Internal
+    default ConsistentSnapshot snapshotOfAvailable() throws IOException {
+        return consistentSnapshot();
+    }
+
     /**
      * @deprecated Use {@link #consistentSnapshot}.
      */

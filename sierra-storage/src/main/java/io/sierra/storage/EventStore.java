@@ -622,7 +622,7 @@ public final class EventStore implements AutoCloseable {
         requireOnline(partitionId);
         return appendTombstone(
                 () ->
-                        EraseOrder.of(
+                        EraseOrder.includingTrimmed(
                                 reader,
                                 partitionId,
                                 streamId,

@@ -13,6 +13,7 @@ import io.sierra.storage.backup.BackupListener;
 import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.ContinuousBackup;
 import io.sierra.storage.backup.EventBackup;
+import io.sierra.storage.backup.FallbackRestore;
 import io.sierra.storage.backup.RecoveryPoints;
 import io.sierra.storage.backup.Restore;
 import io.sierra.storage.backup.TargetLocation;
@@ -31,7 +32,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
@@ -41,6 +44,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -72,6 +76,11 @@ final class ContinuousBackupTest {
 
                 @Override
                 public void damaged(String problem) {
+                    warnings.add(problem);
+                }
+
+                @Override
+                public void incomplete(String problem) {
                     warnings.add(problem);
                 }
             };
@@ -538,6 +547,103 @@ final class ContinuousBackupTest {
         new Follower().run();
 
         assertThat(stateAt(first)).isEqualTo(before);
+    }
+
+    @Test
+    void clockThatJumpsAhead_falsifiesNoRecoveryPoint() throws IOException {
+        new Follower().run();
+        clockError = Duration.ofDays(365);
+        store.fill(1);
+        Instant during = new Follower().run();
+        State before = store.state();
+        clockError = Duration.ZERO;
+        store.fill(1);
+
+        assertThat(stateAt(new Follower().run())).isEqualTo(store.state());
+        assertThat(stateAt(during)).isEqualTo(before);
+        assertThat(warnings).singleElement().asString().contains("clock is in the future");
+    }
+
+    @Test
+    void vanishedTarget_isNotReplaced_andIsContinuedWhenItReturns() throws IOException {
+        Follower follower = new Follower();
+        follower.run();
+        Map<String, byte[]> mounted = Map.copyOf(bucket.contents);
+        bucket.contents.clear();
+        store.fill(1);
+
+        assertThatThrownBy(follower::run).hasMessageContaining("has lost all its backups");
+        assertThat(bucket.contents).isEmpty();
+        bucket.contents.putAll(mounted);
+        assertThat(stateAt(follower.run())).isEqualTo(store.state());
+    }
+
+    @Test
+    void targetThatRejectsEveryUpload_isPruned() throws IOException {
+        foldBytes = OptionalLong.of(1);
+        for (int day = 0; day < 3; day++) {
+            store.fill(1);
+            new Follower().run();
+            pass(RETENTION.plusDays(1));
+        }
+        foldBytes = OptionalLong.empty();
+        store.fill(1);
+        Follower follower = new Follower();
+        follower.backup.advance(STORE, new UUID(0, 1), follower, listener);
+        String oldest = bucket.keys("manifests").getFirst();
+        bucket.interceptor =
+                request -> {
+                    if (request.startsWith("write") && bucket.contents.containsKey(oldest)) {
+                        throw new IOException("storage cap exceeded");
+                    }
+                };
+
+        assertThat(follower.backup.maintain(Runnable::run, listener)).isTrue();
+        assertThat(bucket.contents).doesNotContainKey(oldest);
+        assertThat(stateAt(follower.run())).isEqualTo(store.state());
+    }
+
+    @Test
+    void secondRestore_reusesTheVerifiedSegments() throws IOException {
+        appendLarge(12);
+        new Follower().run();
+        List<String> segments = bucket.keys("segments");
+        MemoryDevice device = new MemoryDevice();
+        FallbackRestore.Advice none =
+                new FallbackRestore.Advice() {
+                    @Override
+                    public String selecting(String options) {
+                        return options;
+                    }
+
+                    @Override
+                    public String salvaging() {
+                        return "";
+                    }
+                };
+        try (BackupTarget target = location.open()) {
+            var request =
+                    new FallbackRestore.Request(
+                            target.ids().getLast(), now, LaterDeletions.ALL, /* salvages= */ false);
+            bucket.interceptor =
+                    read -> {
+                        if (read.startsWith("read") && device.exists(TestStore.dataFile(2))) {
+                            throw new IOException("injected");
+                        }
+                    };
+            assertThatThrownBy(
+                            () -> new FallbackRestore(target, request, device, listener).run(none))
+                    .hasMessageContaining("injected");
+            device.flipBits(TestStore.dataFile(1), 100, 1);
+            List<String> requests = new CopyOnWriteArrayList<>();
+            bucket.interceptor = requests::add;
+            new FallbackRestore(target, request, device, listener).run(none);
+
+            // The check of its length reads the start of each segment.
+            assertThat(Collections.frequency(requests, "read " + segments.get(0)))
+                    .isLessThan(Collections.frequency(requests, "read " + segments.get(1)));
+        }
+        assertThat(ExpiryBackupRestoreTest.stateOf(device)).isEqualTo(store.state());
     }
 
     private void failRequests(String prefix) {

@@ -10,6 +10,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.OrderFields;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.ExpiryOrders;
@@ -101,6 +102,45 @@ final class DeletionFixture implements AutoCloseable {
                         end(),
                         version,
                         version,
+                        null,
+                        null));
+    }
+
+    /** Erases an event with the tombstone of 0.5.0, which does not record the requested range. */
+    void eraseAsBefore(String stream, long version) throws IOException {
+        EraseOrder order =
+                Objects.requireNonNull(
+                        EraseOrder.of(
+                                store.reader(),
+                                0,
+                                StreamId.of(stream),
+                                KEY,
+                                end(),
+                                version,
+                                version,
+                                null,
+                                null));
+        Erasure erasure =
+                Objects.requireNonNull(Erasure.parse(0, 0, 0, 0, order.event().payload()));
+        append(
+                Erasure.keyOf(0),
+                List.of(
+                        NewEvent.of(
+                                Erasure.STREAM.toString(),
+                                Erasure.EVENT_NAME,
+                                OrderFields.write(erasure, KEY, null))));
+    }
+
+    void erase(String stream, long first, long last) throws IOException {
+        give(
+                EraseOrder.includingTrimmed(
+                        store.reader(),
+                        0,
+                        StreamId.of(stream),
+                        KEY,
+                        end(),
+                        first,
+                        last,
                         null,
                         null));
     }

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests which deletions from later backups a restore applies. The stream starts with 6 events. */
@@ -127,7 +128,7 @@ final class RestoreOfOlderBackupTest {
         store.erase("newer", 0);
         store.trimAll("newer");
         store.trim(STREAM, 5);
-        store.erase(STREAM, 5);
+        store.eraseAsBefore(STREAM, 5);
         store.trimAll("deleted");
 
         restore(monday, deletions);
@@ -181,11 +182,31 @@ final class RestoreOfOlderBackupTest {
         BackupManifest monday = backUp();
         append(1);
         store.trim(STREAM, 6);
-        store.erase(STREAM, 6);
+        store.eraseAsBefore(STREAM, 6);
 
         restore(monday);
 
         assertThat(skipped).singleElement().asString().contains("repeat EERASE");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4, 0, 99", "6, 0, 99", "4, 1, 2", "4, 2, 4", "4, 4, 99"})
+    void erasure_coversExactlyTheRequestedTrimmedEvents(long trimmed, long first, long last)
+            throws IOException {
+        BackupManifest monday = backUp();
+        store.trim(STREAM, trimmed);
+        store.erase(STREAM, first, last);
+
+        restore(monday, LaterDeletions.ERASURES);
+
+        try (DeletionFixture opened = new DeletionFixture(restored)) {
+            for (int version = 0; version < 6; version++) {
+                assertThat(opened.events().get(version).isErased())
+                        .as("version %d", version)
+                        .isEqualTo(first <= version && version <= last);
+            }
+        }
+        assertThat(skipped).noneMatch(line -> line.contains("WARNING"));
     }
 
     @Test

@@ -345,7 +345,10 @@ class MemoryStore {
         }
         MemoryEvent tombstone =
                 storeTombstone(
-                        key, id, MemoryTombstone.EVENT_NAME, MemoryTombstone.payload(first, last));
+                        key,
+                        id,
+                        MemoryTombstone.EVENT_NAME,
+                        MemoryTombstone.payload(first, last, firstVersion));
         return note(new MemoryTombstone(stream, first.version(), last.version(), tombstone));
     }
 

@@ -40,6 +40,7 @@ import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.FractionalTime;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.Features;
@@ -580,6 +581,16 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
 
     @Override
     public ConsistentSnapshot cut() throws IOException {
+        return cut(/* skipsLeaderless= */ false);
+    }
+
+    @Internal
+    @Override
+    public ConsistentSnapshot cutOfAvailable() throws IOException {
+        return cut(/* skipsLeaderless= */ true);
+    }
+
+    private ConsistentSnapshot cut(boolean skipsLeaderless) throws IOException {
         MembershipSnapshot nodes = manager.nodes();
         UUID cluster = nodes.clusterId();
         if (cluster == null) {
@@ -587,7 +598,9 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                     "the cluster has not formed yet: start all of its nodes before you back it up");
         }
         SnapshotCoordinator.PartitionEnds found =
-                nodes.protocol() < Protocol.WITH_CUTS ? snapshots.findOneByOne() : snapshots.find();
+                nodes.protocol() < Protocol.WITH_CUTS
+                        ? snapshots.findOneByOne(skipsLeaderless)
+                        : snapshots.find(skipsLeaderless);
         return new ConsistentSnapshot(
                 MetaFile.storeIdOfCluster(cluster),
                 segmentSizeBytes,

@@ -164,8 +164,13 @@ final class SnapshotCoordinator {
 
     record PartitionEnds(List<Long> ends, boolean areOfOneInstant) {}
 
-    /** Returns the ends, point-in-time if possible; throws on a missing leader or on timeout. */
-    PartitionEnds find() throws IOException {
+    /**
+     * Returns the ends, point-in-time if possible.
+     *
+     * @param skipsLeaderless true to return -1 for a partition without a leader, instead of
+     *     throwing
+     */
+    PartitionEnds find(boolean skipsLeaderless) throws IOException {
         try {
             if (!snapshotLock.tryLock(LOCK_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new IOException(
@@ -192,7 +197,7 @@ final class SnapshotCoordinator {
                         ThreadLocalRandom.current()
                                 .nextLong(MIN_BACKOFF_MILLIS, MAX_BACKOFF_MILLIS));
             }
-            return findOneByOne();
+            return findOneByOne(skipsLeaderless);
         } catch (InterruptedException e) {
             throw interrupted(e);
         } finally {
@@ -201,9 +206,9 @@ final class SnapshotCoordinator {
     }
 
     /** Determines each end separately, without pausing any node. */
-    PartitionEnds findOneByOne() throws IOException {
+    PartitionEnds findOneByOne(boolean skipsLeaderless) throws IOException {
         try {
-            return new PartitionEnds(readIndex(), /* areOfOneInstant= */ false);
+            return new PartitionEnds(readIndex(skipsLeaderless), /* areOfOneInstant= */ false);
         } catch (InterruptedException e) {
             throw interrupted(e);
         }
@@ -240,9 +245,12 @@ final class SnapshotCoordinator {
         }
     }
 
-    private List<Long> readIndex() throws IOException, InterruptedException {
+    private List<Long> readIndex(boolean skipsLeaderless) throws IOException, InterruptedException {
         List<CompletableFuture<Long>> asked =
-                IntStream.range(0, partitionCount).mapToObj(latestEnd).toList();
+                IntStream.range(0, partitionCount)
+                        .mapToObj(latestEnd)
+                        .map(end -> skipsLeaderless ? end.exceptionally(_ -> -1L) : end)
+                        .toList();
         try {
             CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new)).get();
             return asked.stream().map(CompletableFuture::join).toList();

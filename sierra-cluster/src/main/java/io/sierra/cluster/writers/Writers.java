@@ -127,6 +127,12 @@ public interface Writers extends AutoCloseable {
     /** See {@link Node#consistentSnapshot}. */
     ConsistentSnapshot cut() throws IOException;
 
+    /** Like {@link #cut}, but the end of a partition without a leader is -1. */
+    @Internal
+    default ConsistentSnapshot cutOfAvailable() throws IOException {
+        return cut();
+    }
+
     /** See {@link Node#resize}. */
     void resize(int nodeCount) throws IOException;
 

@@ -56,20 +56,20 @@ final class SnapshotCoordinatorTest {
 
     @Test
     void unresponsiveNonLeader_isSkippedOnRetry() throws IOException {
-        assertThat(coordinator.find())
+        assertThat(coordinator.find(false))
                 .isEqualTo(new SnapshotCoordinator.PartitionEnds(List.of(5L, 8L), true));
         assertThat(sent).containsOnlyOnce(new Sent(2, MessageKinds.PAUSE));
     }
 
     @Test
     void unresponsiveNode_isSkippedByLaterSnapshots_untilAnAttemptFails() throws IOException {
-        assertThat(coordinator.find().areOfOneInstant()).isTrue();
-        assertThat(coordinator.find().areOfOneInstant()).isTrue();
+        assertThat(coordinator.find(false).areOfOneInstant()).isTrue();
+        assertThat(coordinator.find(false).areOfOneInstant()).isTrue();
         assertThat(sent).containsOnlyOnce(new Sent(2, MessageKinds.PAUSE));
 
         sent.clear();
         isRejecting = true;
-        assertThat(coordinator.find().areOfOneInstant()).isTrue();
+        assertThat(coordinator.find(false).areOfOneInstant()).isTrue();
         assertThat(sent).contains(new Sent(2, MessageKinds.PAUSE));
     }
 
@@ -77,7 +77,7 @@ final class SnapshotCoordinatorTest {
     void nodeThatRejectsThePause_isRetried() throws IOException {
         nodes = List.of(1);
         isRejecting = true;
-        assertThat(coordinator.find())
+        assertThat(coordinator.find(false))
                 .isEqualTo(new SnapshotCoordinator.PartitionEnds(List.of(5L, 8L), true));
     }
 

@@ -31,6 +31,14 @@ public interface BackupListener {
     @Internal
     default void notReused(String problem) {}
 
+    /** Reports a problem that does not affect the result. */
+    @Internal
+    default void warning(String problem) {}
+
+    /** Reports why the result must not count as a success, although the work continues. */
+    @Internal
+    default void incomplete(String problem) {}
+
     /** Reports corruption; the message names the file and offset. */
     default void damaged(String problem) {}
 }

@@ -173,6 +173,17 @@ public record BackupManifest(
         return new SegmentId(copy.bucketId(), copy.segmentNumber(), SegmentId.saltOf(storeId()));
     }
 
+    /** Returns the entry of a segment under its name in a data directory. */
+    SegmentCopy inStore(SegmentCopy copy) {
+        return new SegmentCopy(
+                copy.bucketId(),
+                copy.segmentNumber(),
+                idOf(copy).dataFile(),
+                copy.lengthBytes(),
+                copy.sha256(),
+                copy.damages());
+    }
+
     public long events() {
         return partitions.stream().mapToLong(PartitionEnd::events).sum();
     }

@@ -35,10 +35,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A directory that holds the backups of one store.
@@ -50,6 +53,7 @@ import java.util.regex.Pattern;
  * segments/00000/0000000003-77d0…-packed.evts       a packed segment, as in the store
  * segments/00000/0000000008-90ab…-damaged-5e….evts  a corrupt segment
  * manifests/2026-11-21T17-13-01.042Z.partial        marks the backup of a part of a cluster
+ * manifests/2026-11-21T17-13-01.042Z.lagging        the partitions that end early in a backup
  * cold-segments                                     see {@link ColdCopyDevice}
  * LOCK                                              excludes other processes
  * </pre>
@@ -62,6 +66,10 @@ public final class BackupTarget implements AutoCloseable {
     private static final String MANIFESTS = "manifests";
     private static final String MANIFEST_SUFFIX = ".json";
     private static final String PARTIAL_SUFFIX = ".partial";
+    private static final String LAGGING_SUFFIX = ".lagging";
+
+    private static final Pattern FULL =
+            Pattern.compile("(?i)no space left|quota|cap exceeded|storage ?full|status 507");
 
     /** The file name suffix of packed copies, which keeps older versions from reusing them. */
     static final String PACKED_SUFFIX = "-packed.evts";
@@ -132,7 +140,7 @@ public final class BackupTarget implements AutoCloseable {
     /** Opens an existing target and takes ownership of the device, closing it on failure. */
     public static BackupTarget open(Device device) throws IOException {
         try {
-            if (!device.exists(STORE_ID)) {
+            if (!new BackupTarget(device).exists()) {
                 throw new IOException(
                         "%s is not a backup target: the file %s is missing"
                                 .formatted(device.describe(""), STORE_ID));
@@ -166,6 +174,16 @@ public final class BackupTarget implements AutoCloseable {
             device.close();
             throw e;
         }
+    }
+
+    boolean exists() throws IOException {
+        return device.exists(STORE_ID) || !ids().isEmpty();
+    }
+
+    /** Returns true if an error message means that a target has no space for a write. */
+    @Internal
+    public static boolean meansFull(@Nullable String message) {
+        return message != null && FULL.matcher(message).find();
     }
 
     /** Rejects a directory with unrelated files, which could be confused with backup files. */
@@ -274,7 +292,8 @@ public final class BackupTarget implements AutoCloseable {
     }
 
     /** Returns the ids of all backups, oldest first, even if their manifests are unreadable. */
-    List<String> ids() throws IOException {
+    @Internal
+    public List<String> ids() throws IOException {
         return device.list(MANIFESTS).stream()
                 .filter(name -> name.endsWith(MANIFEST_SUFFIX))
                 .map(name -> name.substring(0, name.length() - MANIFEST_SUFFIX.length()))
@@ -347,6 +366,33 @@ public final class BackupTarget implements AutoCloseable {
     @Internal
     public boolean isPartial(BackupManifest backup) throws IOException {
         return device.exists(partialPath(backup.id()));
+    }
+
+    void markLagging(String id, Set<Integer> partitionIds) throws IOException {
+        if (!partitionIds.isEmpty()) {
+            String text =
+                    partitionIds.stream()
+                            .map(partition -> partition + "\n")
+                            .collect(Collectors.joining());
+            AtomicFile.write(device, laggingPath(id), text.getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    Set<Integer> markedLagging(String id) throws IOException {
+        try {
+            return device.exists(laggingPath(id))
+                    ? text(laggingPath(id))
+                            .lines()
+                            .map(Integer::valueOf)
+                            .collect(Collectors.toCollection(TreeSet::new))
+                    : Set.of();
+        } catch (NumberFormatException e) {
+            throw new IOException(device.describe(laggingPath(id)) + " is corrupt", e);
+        }
+    }
+
+    private static String laggingPath(String id) {
+        return MANIFESTS + "/" + id + LAGGING_SUFFIX;
     }
 
     private static String partialPath(String id) {
@@ -437,6 +483,54 @@ public final class BackupTarget implements AutoCloseable {
     void remove(String id) throws IOException {
         device.delete(manifestPath(id));
         device.delete(partialPath(id));
+        device.delete(laggingPath(id));
+    }
+
+    /**
+     * Frees space in a full target, which cannot be locked. Deletes only the files that no other
+     * backup lists, so that the uploads of a running backup are safe. Deletes the manifests last,
+     * so that a retry completes the work.
+     */
+    void removeWithoutLock(List<String> ids) throws IOException {
+        Contents contents = contents();
+        Set<String> files = new HashSet<>();
+        for (BackupManifest backup : contents.readable()) {
+            backup.segments().stream()
+                    .filter(copy -> ids.contains(backup.id()) && !copy.file().isEmpty())
+                    .forEach(copy -> files.add(copy.file()));
+        }
+        for (BackupManifest backup : contents.readable()) {
+            backup.segments().stream()
+                    .filter(_ -> !ids.contains(backup.id()))
+                    .forEach(copy -> files.remove(copy.file()));
+        }
+        if (!contents.problems().isEmpty()) {
+            throw new IOException("no backups were removed: " + contents.problems().getFirst());
+        }
+        for (String file : files) {
+            objects().delete(file);
+        }
+        for (String id : ids) {
+            for (String file : List.of(manifestPath(id), partialPath(id), laggingPath(id))) {
+                objects().delete(file);
+            }
+        }
+    }
+
+    /** Like {@link #prune}, for a full target of this store that no backup is writing to. */
+    @Internal
+    public List<String> pruneFull(UUID storeId, int keep) throws IOException {
+        List<BackupManifest> manifests = contents().readable();
+        List<String> removed = new ArrayList<>();
+        if (storeId().equals(Optional.of(storeId)) && !ObjectLease.isHeld(objects())) {
+            for (BackupManifest manifest : manifests.subList(0, firstToKeep(manifests, keep))) {
+                if (replaces(manifests.getLast(), manifest)) {
+                    removed.add(manifest.id());
+                }
+            }
+            removeWithoutLock(removed);
+        }
+        return removed;
     }
 
     /** Tries to clean up after a failed backup. The caller must hold the lock. */
@@ -449,10 +543,12 @@ public final class BackupTarget implements AutoCloseable {
         }
     }
 
-    private static int firstToKeep(List<BackupManifest> manifests, int intactCount) {
+    private int firstToKeep(List<BackupManifest> manifests, int intactCount) throws IOException {
         int left = intactCount;
         for (int i = manifests.size() - 1; i >= 0; i--) {
-            if (manifests.get(i).damages().isEmpty() && --left == 0) {
+            if (manifests.get(i).damages().isEmpty()
+                    && !device.exists(laggingPath(manifests.get(i).id()))
+                    && --left == 0) {
                 return i;
             }
         }

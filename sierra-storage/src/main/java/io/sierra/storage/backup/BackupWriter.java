@@ -33,7 +33,7 @@ final class BackupWriter implements BackupSink.Appender, Closeable {
         BackupWriter writer =
                 new BackupWriter(target, base.store(), nowMillis, BackupListener.NONE);
         for (int id = 0; id < base.store().bucketCount(); id++) {
-            var _ = writer.addBucket(base.segmentsOf(id));
+            writer.addBucket(base.segmentsOf(id)).sealIfCorrupt(new PartitionHeads(base));
         }
         return writer;
     }

@@ -29,6 +29,8 @@ final class BaseMaintenance {
     /** The day of the last verification of checksums, or -1 before the first. */
     private long scrubbedDay = -1;
 
+    private boolean isLagging;
+
     /** Null before the first check, which follows a replay of the whole chain. */
     private @Nullable CheckedDeltas checked;
 
@@ -52,6 +54,29 @@ final class BaseMaintenance {
      * @throws DamagedTargetException if a restore up to {@code last} would fail
      */
     void run(DeltaHeader checkpoint, DeltaHeader last) throws IOException {
+        isLagging = !last.lagging().isEmpty();
+        try {
+            checkFoldAndPrune(checkpoint, last);
+        } catch (IOException e) {
+            if (!BackupTarget.meansFull(e.getMessage()) || !pruneFull(last)) {
+                throw e;
+            }
+            checkFoldAndPrune(checkpoint, last);
+        }
+    }
+
+    /** Prunes without the lock, which needs an upload. Returns true if any backup was removed. */
+    private boolean pruneFull(DeltaHeader last) throws IOException {
+        try (BackupTarget target = location.view()) {
+            List<String> ids = expired(target, Math.min(clock.millis(), log.storedMillis(last)));
+            target.removeWithoutLock(ids);
+            ids.forEach(id -> report.accept("removed backup " + id));
+            log.deleteBefore(firstNeededDelta(target));
+            return !ids.isEmpty();
+        }
+    }
+
+    private void checkFoldAndPrune(DeltaHeader checkpoint, DeltaHeader last) throws IOException {
         try (BackupTarget target = location.view()) {
             BackupManifest base = target.newestBase();
             checkSegments(target, base);
@@ -59,7 +84,8 @@ final class BaseMaintenance {
             checkDeltas(first, last.number() + 1);
             if (first < checkpoint.number()
                     || !expired(target, clock.millis()).isEmpty()
-                    || log.hasObjectsBefore(firstNeededDelta(target))) {
+                    // The fence before the first base is not worth a lock.
+                    || log.hasObjectsBefore(firstNeededDelta(target) - 1)) {
                 target.lock();
                 if (!expired(target, clock.millis()).isEmpty()) {
                     prune(target); // the fold may need the space
@@ -154,7 +180,13 @@ final class BaseMaintenance {
                         .filter(id ->
                                 BackupId.millisOf(id) <= oldest && id.compareTo(newestBase) <= 0)
                         .toList();
-        return old.isEmpty() ? old : old.subList(0, old.size() - 1);
+        int count = 0;
+        // A base that was read from the server may lack older events of a lagging partition.
+        while (count + 1 < old.size()
+                && (!isLagging || new RecoveryPoints(target).isFolded(old.get(count + 1)))) {
+            count++;
+        }
+        return old.subList(0, count);
     }
 
     private static long firstNeededDelta(BackupTarget target) throws IOException {

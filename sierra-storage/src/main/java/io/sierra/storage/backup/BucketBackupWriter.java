@@ -38,6 +38,7 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -125,15 +126,44 @@ final class BucketBackupWriter implements AutoCloseable {
 
     /** Finds each partition's end position. */
     private void readEnd(List<SegmentCopy> earlier) throws IOException {
-        read(earlier.getLast(), /* isLast= */ true);
+        int first = earlier.size() - 1;
+        while (first > 0 && !earlier.get(first).damages().isEmpty()) {
+            first--;
+        }
+        for (SegmentCopy copy : earlier.subList(first, earlier.size())) {
+            read(copy, /* isLast= */ true);
+        }
         fileOffset = earlier.getLast().lengthBytes();
         unsearchedCopies = earlier.size() - 1;
     }
 
+    /**
+     * Seals a corrupt last segment, whose lost end a server would take for a torn write. Partitions
+     * that have lost their last entries continue at their ends in the manifest.
+     */
+    void sealIfCorrupt(PartitionHeads ends) throws IOException {
+        if (copies.isEmpty() || copies.getLast().damages().isEmpty()) {
+            return;
+        }
+        for (int id : store.partitioning().partitionsOf(bucketId)) {
+            long lost = ends.endOf(id) - endOf(id);
+            if (lost > 0) {
+                advancePosition(
+                        id, salts.next(), positionOf(id).lastLogIndex() + lost, ends.endOf(id));
+            }
+        }
+        long dataEnd = fileOffset;
+        segment = segment.next();
+        create(dataEnd);
+        rollSegment(); // indexing a sealed checkpoint reveals the loss
+    }
+
     private void read(SegmentCopy copy, boolean isLast) throws IOException {
         Map<Integer, LastEvent> found = new HashMap<>();
-        try (FrameWalk frames = target.walk(copy, segment(copy.segmentNumber()))) {
-            while (frames.next()) {
+        SegmentId id = segment(copy.segmentNumber());
+        boolean isIntact = copy.damages().isEmpty();
+        try (FrameWalk frames = isIntact ? target.walk(copy, id) : target.walkRemains(copy, id)) {
+            while (isIntact ? frames.next() : frames.nextValid()) {
                 DamagedRange damage = frames.damage();
                 if (damage != null) {
                     throw new DamagedTargetException(
@@ -232,6 +262,11 @@ final class BucketBackupWriter implements AutoCloseable {
             ids[i] = event.id();
             versions[i] = event.streamVersion();
             erased.set(i, event.isErased());
+        }
+        if (transaction.getFirst().sequence() != endOf(partitionId)) {
+            throw new DamagedTargetException(
+                    "the deltas do not continue partition %d at sequence %d"
+                            .formatted(partitionId, endOf(partitionId)));
         }
         int length = Math.toIntExact(FrameEncoder.lengthOf(events));
         prepareFrame(length);
@@ -345,9 +380,19 @@ final class BucketBackupWriter implements AutoCloseable {
 
     /** Rewrites the segment copies that contain events which the tombstones erase or expire. */
     private void applyTombstones(boolean isLastSealed) throws IOException {
-        Map<StreamKey, Long> highest = new HashMap<>();
+        // Forgetting a stream is safe: a GONE frame then records a version that is not its last.
+        Map<StreamKey, Long> highest =
+                new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true) {
+                    @Override
+                    protected boolean removeEldestEntry(Map.Entry<StreamKey, Long> eldest) {
+                        return size() > target.maxTombstones();
+                    }
+                };
         for (int i = copies.size() - 1; i >= 0 && !coveredRanges.isEmpty(); i--) {
             SegmentCopy copy = copies.get(i);
+            if (!copy.damages().isEmpty()) {
+                continue; // the server applies the tombstones after a repair
+            }
             long[] starts = firstSequencesOf(copy);
             if (coveredRanges.stream()
                     .allMatch(range -> range.lastSequence() < starts[range.partitionId()])) {
@@ -362,11 +407,12 @@ final class BucketBackupWriter implements AutoCloseable {
                 eraser.expiring(
                         tombstones::expire,
                         new GoneRuns(
-                                _ -> true,
-                                (high, low, version) ->
-                                        version
-                                                >= highest.getOrDefault(
-                                                        new StreamKey(high, low), version)));
+                                        _ -> true,
+                                        (high, low, version) ->
+                                                version
+                                                        >= highest.getOrDefault(
+                                                                new StreamKey(high, low), version))
+                                .offHeap());
             }
             if (eraser.isNeeded(target.open(copy), copy.lengthBytes())) {
                 copies.set(

@@ -3,6 +3,7 @@ package io.sierra.storage.backup;
 import io.sierra.storage.MetaFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
@@ -31,7 +32,7 @@ final class ChainStarter {
         Optional<DeltaHeader> newest =
                 target.baseIds().isEmpty()
                         ? Optional.empty()
-                        : log.newestOf(log.numbersAfter(baseNumber() - 1), _ -> true);
+                        : log.newestAfter(baseNumber() - 1, _ -> true);
         if (newest.isPresent()
                 ? !newest.get().history().equals(history)
                 : !target.storeId().orElse(storeId).equals(storeId)) {
@@ -56,7 +57,7 @@ final class ChainStarter {
         }
         MetaFile layout = EventBackup.inLayoutOf(previous, store, target.storeId().orElseThrow());
         boolean reusesFiles = !takesOver && previous != null && isOfThisHistory(previous.id());
-        DeltaHeader fence = fence();
+        DeltaHeader fence = fence(listener);
         EventBackup copier = new EventBackup(layout, source, target, listener, clock);
         try (BackupWriter writer = new BackupWriter(target, layout, clock.millis(), listener);
                 DeltaWriter checkpoint = new DeltaWriter(log, fence, writer, listener)) {
@@ -69,9 +70,16 @@ final class ChainStarter {
             DeltaHeader start =
                     checkpoint.commit(
                             DeltaHeader.Kind.START,
-                            Math.max(fence.millis(), copier.cutMillis()),
+                            Math.max(
+                                    fence.millis(),
+                                    log.plausibleTime(
+                                            copier.cutMillis(),
+                                            fence.millis(),
+                                            fence.number(),
+                                            listener)),
                             copier.requiredSettings(),
-                            cut.isOfOneInstant());
+                            cut.isOfOneInstant(),
+                            copier.lagging());
             if (start == null) {
                 throw new IOException("another backup has started a new base");
             }
@@ -91,16 +99,17 @@ final class ChainStarter {
                         .equals(history);
     }
 
-    private DeltaHeader fence() throws IOException {
+    private DeltaHeader fence(BackupListener listener) throws IOException {
         long last = baseNumber();
-        long millis = BackupId.millisOf(target.nextId(clock.instant()));
+        long now = log.plausibleTime(clock.millis(), /* previousMillis= */ 0, last, listener);
+        long millis = BackupId.millisOf(target.nextId(Instant.ofEpochMilli(now)));
         while (true) {
-            List<Long> numbers = log.numbersAfter(last);
-            last = numbers.isEmpty() ? last : numbers.getLast();
+            long known = last;
+            last = log.lastNumberFrom(known);
             millis =
                     Math.max(
                             millis,
-                            log.newestOf(numbers, _ -> true).map(DeltaHeader::millis).orElse(0L)
+                            log.newestAfter(known, _ -> true).map(DeltaHeader::millis).orElse(0L)
                                     + 1);
             DeltaHeader fence = DeltaHeader.fence(last + 1, millis, history);
             if (log.create(fence, ByteBuffer.allocate(0))) {

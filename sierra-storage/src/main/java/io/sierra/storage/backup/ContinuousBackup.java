@@ -53,6 +53,7 @@ public final class ContinuousBackup {
     private @Nullable Tail loaded;
 
     private boolean mayTakeOver;
+    private boolean hasSeenBackups;
     private long nextMaintenanceMillis;
     private long failingSinceMillis = Long.MAX_VALUE;
 
@@ -94,12 +95,17 @@ public final class ContinuousBackup {
             throws IOException {
         while (true) {
             List<String> knownBases = tail == null ? target.baseIds() : List.of();
+            hasSeenBackups |= !knownBases.isEmpty();
+            if (tail == null) {
+                requireTarget();
+            }
             boolean isReloaded = tail == null;
             try {
                 Tail current = refresh(knownBases, listener);
                 if (current != null) {
                     Point point = append(current, store, history, source, listener);
                     if (point != null) {
+                        requireTarget(); // a write recreates a missing directory
                         mayTakeOver = false;
                         return point;
                     }
@@ -113,6 +119,16 @@ public final class ContinuousBackup {
                 startChain(/* knownBases= */ null, store, history, source, listener);
                 mayTakeOver = false;
             }
+        }
+    }
+
+    /** Keeps a backup from starting over in the empty mount point of its target. */
+    private void requireTarget() throws IOException {
+        if (hasSeenBackups && !target.exists()) {
+            throw new IOException(
+                    location
+                            + " has lost all its backups: mount the target again or, if you have"
+                            + " deleted the backups, restart this command");
         }
     }
 
@@ -183,13 +199,18 @@ public final class ContinuousBackup {
                             Objects.requireNonNull(copier.cutAgain()),
                             writer,
                             /* skipsUnchanged= */ current.isCompared);
-            if (writer.bytes() > 0) {
+            DeltaHeader previous = chain.last();
+            if (writer.bytes() > 0 || !copier.lagging().equals(previous.lagging())) {
+                long millis =
+                        log.plausibleTime(
+                                copier.cutMillis(), previous.millis(), previous.number(), listener);
                 DeltaHeader delta =
                         writer.commit(
                                 DeltaHeader.Kind.EVENTS,
-                                Math.max(chain.last().millis() + 1, copier.cutMillis()),
+                                Math.max(previous.millis() + 1, millis),
                                 copier.requiredSettings(),
-                                cut.isOfOneInstant());
+                                cut.isOfOneInstant(),
+                                copier.lagging());
                 if (delta == null) {
                     return null;
                 }
@@ -213,7 +234,8 @@ public final class ContinuousBackup {
                             DeltaHeader.Kind.CHECKPOINT,
                             last.millis(),
                             current.store,
-                            last.isOfOneInstant());
+                            last.isOfOneInstant(),
+                            last.lagging());
             if (checkpoint != null) {
                 current.chain.advance(checkpoint, writer.bytes());
             }

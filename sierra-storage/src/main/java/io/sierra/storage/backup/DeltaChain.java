@@ -26,6 +26,13 @@ final class DeltaChain {
         this.checkpoint = last;
     }
 
+    /** Starts at the entry of a base, without reading the entry's records. */
+    DeltaChain(DeltaLog log, DeltaHeader base) {
+        this.log = log;
+        this.last = base;
+        this.checkpoint = base;
+    }
+
     /** Replays the deltas up to a time, inclusive. */
     void replay(long untilMillis, BackupSink sink, LongConsumer bytesRead) throws IOException {
         try (DeltaCursor cursor = new DeltaCursor(log, last.number() + 1)) {

@@ -1,9 +1,9 @@
 package io.sierra.storage.backup;
 
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -19,6 +19,7 @@ final class DeltaCursor implements AutoCloseable {
     private final Deque<Future<DeltaLog.Stored>> prefetched = new ArrayDeque<>();
     private int window;
     private long next;
+    private long untilMillis = Long.MAX_VALUE;
 
     DeltaCursor(DeltaLog log, long first) {
         this.log = log;
@@ -42,26 +43,48 @@ final class DeltaCursor implements AutoCloseable {
         } catch (DamagedTargetException _) {
             prefetched.clear();
             window = 0;
-            List<Long> remaining = log.numbersAfter(number - 1);
-            if (remaining.isEmpty()) {
+            long following = log.firstNumberAfter(number - 1);
+            if (following < 0) {
                 return null;
             }
             if (!log.exists(number)) {
-                next = Math.max(next, remaining.getFirst());
+                next = Math.max(next, following);
             }
             return log.read(number); // a writer may have created the entry since the first read
         }
     }
 
+    /** Makes {@link #salvageChain} stop after a time. */
+    DeltaCursor until(long millis) {
+        untilMillis = millis;
+        return this;
+    }
+
     /** Replays the chain's intact entries before a number, and reports the other entries. */
     void salvageChain(long end, BackupSink sink, Consumer<String> problems) throws IOException {
+        boolean isFenced = false;
         while (next < end) {
             try {
                 DeltaLog.Stored entry = next();
-                if (entry == null || !entry.delta().continuesChain()) {
+                if (entry == null || entry.delta().millis() > untilMillis) {
                     return;
                 }
-                var _ = log.replay(entry, sink);
+                DeltaHeader delta = entry.delta();
+                // A backup that is interrupted after its first entry gets a new fence.
+                if (delta.continuesChain()
+                        ? isFenced
+                        : delta.kind() == DeltaHeader.Kind.START && end == Long.MAX_VALUE) {
+                    problems.accept(
+                            "%s belongs to a base whose manifest was lost or never completed, so the events that were stored from %s on cannot be restored"
+                                    .formatted(
+                                            log.describe(delta.number()),
+                                            Instant.ofEpochMilli(delta.millis())));
+                    return;
+                }
+                isFenced |= !delta.continuesChain();
+                if (!isFenced) {
+                    var _ = log.replay(entry, sink);
+                }
             } catch (DamagedTargetException e) {
                 problems.accept(String.valueOf(e.getMessage()));
             }

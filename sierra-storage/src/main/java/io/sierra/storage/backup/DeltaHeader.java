@@ -16,6 +16,7 @@ import java.util.stream.Stream;
  * @param millis the recovery point: the entry has no event that was sent after this time
  * @param history identifies the store, and differs in a restored copy
  * @param parts the number of separate objects whose records precede the entry's own records
+ * @param lagging the partitions whose events up to the recovery point could not all be read
  */
 record DeltaHeader(
         long id,
@@ -27,7 +28,8 @@ record DeltaHeader(
         int parts,
         boolean isOfOneInstant,
         long segmentSizeBytes,
-        Set<String> features) {
+        Set<String> features,
+        Set<Integer> lagging) {
     enum Kind {
         /** The changes between two cuts. */
         EVENTS('E'),
@@ -68,6 +70,23 @@ record DeltaHeader(
                 /* parts= */ 0,
                 /* isOfOneInstant= */ true,
                 /* segmentSizeBytes= */ 0,
+                Set.of(),
+                Set.of());
+    }
+
+    /** Stands in for the lost entry of a base. The id 0 links to any next entry. */
+    static DeltaHeader replacing(BackupManifest base) {
+        return new DeltaHeader(
+                /* id= */ 0,
+                /* previousId= */ 0,
+                BackupId.deltaOf(base.id()),
+                Kind.CHECKPOINT,
+                BackupId.millisOf(base.id()),
+                base.storeId(),
+                /* parts= */ 0,
+                base.isOfOneInstant(),
+                base.store().segmentSizeBytes(),
+                base.store().features(),
                 Set.of());
     }
 
@@ -97,7 +116,8 @@ record DeltaHeader(
 
     ByteBuffer encode() {
         byte[] names = String.join(",", features).getBytes(StandardCharsets.UTF_8);
-        return ByteBuffer.allocate(FIXED_BYTES + Integer.BYTES + names.length)
+        ByteBuffer marks = DeltaRecords.encodeLagging(lagging, id);
+        return ByteBuffer.allocate(FIXED_BYTES + Integer.BYTES + names.length + marks.remaining())
                 .putLong(id)
                 .putLong(previousId)
                 .putLong(number)
@@ -110,12 +130,14 @@ record DeltaHeader(
                 .putLong(segmentSizeBytes)
                 .putInt(names.length)
                 .put(names)
+                .put(marks)
                 .flip();
     }
 
     static DeltaHeader decode(ByteBuffer in) throws IOException {
+        long id = in.getLong();
         return new DeltaHeader(
-                in.getLong(),
+                id,
                 in.getLong(),
                 in.getLong(),
                 Kind.of(in.get()),
@@ -124,7 +146,8 @@ record DeltaHeader(
                 in.getInt(),
                 in.get() != 0,
                 in.getLong(),
-                decodeFeatures(in));
+                decodeFeatures(in),
+                DeltaRecords.decodeLagging(in, id));
     }
 
     private static Set<String> decodeFeatures(ByteBuffer in) throws IOException {

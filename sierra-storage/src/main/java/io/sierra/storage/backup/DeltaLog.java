@@ -9,6 +9,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
@@ -22,7 +23,12 @@ final class DeltaLog {
     static final String FOLDER = "log";
 
     private static final Pattern KEY = Pattern.compile(FOLDER + "/00\\d{18}");
-    private static final int PAGE_OBJECTS = 50_000;
+
+    /** Exceeds the deltas of a day at the default interval. */
+    private static final int PAGE_OBJECTS = 20_000;
+
+    /** How far the local clock may be ahead of the target's clock. */
+    private static final long MAX_SKEW_MILLIS = TimeUnit.HOURS.toMillis(1);
 
     /** An entry with the records that follow its parts. */
     record Stored(DeltaHeader delta, ByteBuffer records) {}
@@ -110,16 +116,45 @@ final class DeltaLog {
         }
     }
 
-    /** Returns the last intact entry among the numbers that matches a filter. */
-    Optional<DeltaHeader> newestOf(List<Long> numbers, Predicate<DeltaHeader> filter)
+    /** Returns the last intact entry after a number that matches a filter. */
+    Optional<DeltaHeader> newestAfter(long after, Predicate<DeltaHeader> filter)
             throws IOException {
-        for (long number : numbers.reversed()) {
+        for (long number = lastNumberFrom(after); number > after; number--) {
             Optional<DeltaHeader> delta = headerIfIntact(number).filter(filter);
             if (delta.isPresent()) {
                 return delta;
             }
         }
         return Optional.empty();
+    }
+
+    /**
+     * Returns a time for the next entry: {@code millis}, or the target's time if that is much
+     * earlier. Times never decrease in a log, so one time in the future would falsify all later
+     * times.
+     */
+    long plausibleTime(long millis, long previousMillis, long number, BackupListener listener)
+            throws IOException {
+        if (millis - previousMillis <= MAX_SKEW_MILLIS) {
+            return millis;
+        }
+        String key = partKey(number, DeltaHeader.newId(), 0);
+        var _ = objects.create(key, new byte[1]);
+        // S3 rounds down to seconds.
+        long now =
+                objects.stat(key)
+                        .map(probe -> probe.modified().plusSeconds(1).toEpochMilli())
+                        .orElse(millis);
+        objects.delete(key);
+        if (millis - now <= MAX_SKEW_MILLIS) {
+            return millis;
+        }
+        listener.incomplete(
+                "the local clock is in the future by %,d hours, compared with the clock of %s, so the recovery point gets the target's time: correct the wrong clock"
+                        .formatted(
+                                Math.round((double) (millis - now) / MAX_SKEW_MILLIS),
+                                objects.describe("")));
+        return now;
     }
 
     private ByteBuffer readObject(String key) throws IOException {
@@ -153,20 +188,49 @@ final class DeltaLog {
     }
 
     void requireLink(DeltaHeader previous, DeltaHeader next) throws DamagedTargetException {
-        if (next.previousId() != previous.id()) {
+        if (next.previousId() != previous.id() && previous.id() != 0) {
             throw new DamagedTargetException(
                     objects.describe(key(next.number()))
                             + " continues a delta or base that is missing");
         }
     }
 
-    /** Lists the numbers of all entries after {@code number}. */
-    List<Long> numbersAfter(long number) throws IOException {
-        return objects.list(FOLDER, key(number), Integer.MAX_VALUE).stream()
-                .map(ObjectStore.Entry::key)
-                .filter(KEY.asMatchPredicate())
-                .map(key -> Long.parseLong(key.substring(FOLDER.length() + 1)))
-                .toList();
+    /** Returns the number of the first entry after {@code number}, or -1. */
+    long firstNumberAfter(long number) throws IOException {
+        return search(number, /* findsLast= */ false);
+    }
+
+    /** Returns the number of the last entry, but at least {@code number}. */
+    long lastNumberFrom(long number) throws IOException {
+        return Math.max(number, search(number, /* findsLast= */ true));
+    }
+
+    private long search(long after, boolean findsLast) throws IOException {
+        int limit = findsLast ? PAGE_OBJECTS : 1_000;
+        long found = -1;
+        for (String from = key(after); ; ) {
+            List<ObjectStore.Entry> page = objects.list(FOLDER, from, limit);
+            for (ObjectStore.Entry entry : page) {
+                from = entry.key();
+                if (KEY.matcher(from).matches() && (findsLast || found < 0)) {
+                    found = Long.parseLong(from.substring(FOLDER.length() + 1));
+                }
+            }
+            if (page.size() < limit || (found >= 0 && !findsLast)) {
+                return found;
+            }
+        }
+    }
+
+    /** Returns when an entry was written, by the target's clock. */
+    long storedMillis(DeltaHeader delta) throws IOException {
+        return objects.stat(key(delta.number()))
+                .map(entry -> entry.modified().toEpochMilli())
+                .orElse(0L);
+    }
+
+    String describe(long number) {
+        return objects.describe(key(number));
     }
 
     /** Lists a page of the entries and parts from one number up to another number, exclusive. */

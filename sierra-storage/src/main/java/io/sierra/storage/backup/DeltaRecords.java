@@ -12,6 +12,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
@@ -94,6 +96,35 @@ final class DeltaRecords implements BackupSink {
     public void recordLastEvent(int partitionId, LastEvent last) {
         begin(LAST_EVENT, partitionId, last.sequence(), /* maxBytes= */ 0);
         putUuid(last.id().toUuid());
+    }
+
+    /**
+     * Marks lagging partitions with last events at a sequence that no partition reaches, which
+     * 0.5.0 ignores. A mark is valid only in its entry, because 0.5.0 copies it to checkpoints.
+     */
+    static ByteBuffer encodeLagging(Set<Integer> partitionIds, long entryId) {
+        DeltaRecords marks = new DeltaRecords();
+        partitionIds.forEach(id ->
+                marks.recordLastEvent(id, new LastEvent(Long.MAX_VALUE, new EventId(entryId, 0))));
+        return marks.drain();
+    }
+
+    /** Consumes the marks at the start of an entry's records. */
+    static Set<Integer> decodeLagging(ByteBuffer in, long entryId) {
+        Set<Integer> partitionIds = new TreeSet<>();
+        while (in.hasRemaining()) {
+            ByteBuffer mark = in.duplicate();
+            byte type = mark.get();
+            int partitionId = mark.getChar();
+            if (type != LAST_EVENT
+                    || mark.getLong() != Long.MAX_VALUE
+                    || mark.getLong() != entryId) {
+                break;
+            }
+            partitionIds.add(partitionId);
+            in.position(mark.position() + Long.BYTES);
+        }
+        return partitionIds;
     }
 
     private void putUuid(UUID id) {

@@ -90,7 +90,11 @@ final class DeltaWriter implements BackupSink.Appender, Closeable {
 
     /** Returns the new entry, or null if another writer was first. */
     @Nullable DeltaHeader commit(
-            DeltaHeader.Kind kind, long millis, MetaFile store, boolean isOfOneInstant)
+            DeltaHeader.Kind kind,
+            long millis,
+            MetaFile store,
+            boolean isOfOneInstant,
+            Set<Integer> lagging)
             throws IOException {
         flushAbove(INLINE_BYTES);
         Set<String> features = new TreeSet<>(previous.features());
@@ -106,7 +110,8 @@ final class DeltaWriter implements BackupSink.Appender, Closeable {
                         parts,
                         isOfOneInstant,
                         Math.max(previous.segmentSizeBytes(), store.segmentSizeBytes()),
-                        features);
+                        features,
+                        new TreeSet<>(lagging));
         mayBeCommitted = true; // a write that fails may have taken effect
         if (log.create(delta, records.drain())) {
             return delta;

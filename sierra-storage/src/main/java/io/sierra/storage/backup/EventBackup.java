@@ -5,10 +5,12 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupManifest.PartitionEnd;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.backup.internal.UnreadablePartitionException;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.ExpiredRange;
@@ -25,6 +27,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -58,6 +61,10 @@ public final class EventBackup {
     private final BackupListener listener;
     private final InstantSource clock;
     private long cutMillis;
+    private boolean skipsUnreadable = true;
+
+    /** The partitions that could not be read up to the cut, with the reasons. */
+    private final Map<Integer, String> lagging = new TreeMap<>();
 
     /** Store features that the copied data requires; the queried node may not list them yet. */
     private final Set<String> requiredFeatures = new TreeSet<>();
@@ -109,6 +116,12 @@ public final class EventBackup {
         /** Returns a new snapshot of all events acknowledged so far, or null if unsupported. */
         default @Nullable Cut cutAgain() throws IOException {
             return null;
+        }
+
+        /** Returns why a partition is unavailable. Its end in a cut is then too low, or -1. */
+        @Internal
+        default Optional<String> problemOf(int partitionId) throws IOException {
+            return Optional.empty();
         }
     }
 
@@ -176,6 +189,27 @@ public final class EventBackup {
             BackupListener listener,
             InstantSource clock)
             throws IOException {
+        return make(
+                store,
+                new Cut(store.features(), ends, isOfOneInstant),
+                source,
+                target,
+                listener,
+                clock,
+                /* skipsUnreadable= */ false);
+    }
+
+    /** Creates a backup, in which unreadable partitions may end early. */
+    @Internal
+    public static Backup.Result make(
+            MetaFile store,
+            Cut first,
+            Source source,
+            BackupTarget target,
+            BackupListener listener,
+            InstantSource clock,
+            boolean skipsUnreadable)
+            throws IOException {
         if (!target.baseIds().isEmpty()) {
             throw new IOException(
                     target.device().describe("")
@@ -186,16 +220,16 @@ public final class EventBackup {
         BackupManifest previous = previous(target);
         MetaFile layout = inLayoutOf(previous, store, store.storeId());
         EventBackup copier = new EventBackup(layout, source, target, listener, clock);
+        copier.skipsUnreadable = skipsUnreadable;
         try (BackupWriter writer = new BackupWriter(target, layout, clock.millis(), listener)) {
-            Cut cut =
-                    copier.copyAfter(
-                            previous, new Cut(store.features(), ends, isOfOneInstant), writer);
+            Cut cut = copier.copyAfter(previous, first, writer);
             Backup.Result result =
                     writer.finish(
                             target.nextId(start),
                             copier.requiredSettings(),
                             clock,
                             cut.isOfOneInstant());
+            target.markLagging(result.manifest().id(), copier.lagging());
             target.write(result.manifest());
             return result;
         }
@@ -263,6 +297,10 @@ public final class EventBackup {
         return cut;
     }
 
+    Set<Integer> lagging() {
+        return lagging.keySet();
+    }
+
     /** Returns the time just after the last {@link #cutAgain}, rounded up. */
     long cutMillis() {
         return cutMillis;
@@ -285,7 +323,12 @@ public final class EventBackup {
             }
             Cut later = overtaken.isEmpty() || cuts == MAX_CUTS ? null : cutAgain();
             if (later == null) {
-                return catchUp(cut, overtaken, sink);
+                Cut last = catchUp(cut, overtaken, sink);
+                lagging.forEach((id, reason) ->
+                        listener.incomplete(
+                                "partition %d lags: its events from sequence %d on are not backed up: %s"
+                                        .formatted(id, sink.endOf(id), reason)));
+                return last;
             }
 
             cut = later;
@@ -312,7 +355,10 @@ public final class EventBackup {
                 next = copy(id, ends.get(id), sink, /* last= */ null);
             }
         }
-        return new Cut(cut.features(), ends, cut.isOfOneInstant() && ends.equals(cut.ends()));
+        return new Cut(
+                cut.features(),
+                ends,
+                cut.isOfOneInstant() && ends.equals(cut.ends()) && lagging.isEmpty());
     }
 
     /** Returns the newest intact backup, on which this one builds, or null if there is none. */
@@ -349,12 +395,69 @@ public final class EventBackup {
             throws IOException {
         long previousEnd = sink.endOf(partitionId);
         requireNotShorter(partitionId, end, previousEnd);
-        if (end == 0) {
+        if (end == 0 || lagging.containsKey(partitionId)) {
             return Optional.empty();
         }
         TransactionAssembler assembler = new TransactionAssembler(partitionId, sink);
         ExpiredRangeFiller gaps =
                 new ExpiredRangeFiller(source, partitionId, previousEnd, assembler);
+        try {
+            return read(end, last, assembler, gaps);
+        } catch (UnreadablePartitionException e) {
+            keepReadable(assembler, gaps);
+            if (last != null && sink.endOf(partitionId) == previousEnd) {
+                // Perhaps only the event to compare is unreadable, as in a cold storage outage.
+                return copy(partitionId, end, sink, /* last= */ null);
+            }
+            onUnreadable(partitionId, String.valueOf(e.getMessage()));
+            return Optional.empty();
+        }
+    }
+
+    private void onUnreadable(int partitionId, String reason) throws IOException {
+        if (!skipsUnreadable) {
+            throw new IOException(reason);
+        }
+        lagging.putIfAbsent(partitionId, reason);
+    }
+
+    /** Writes the transactions that were read completely before a failure. */
+    private void keepReadable(TransactionAssembler assembler, ExpiredRangeFiller gaps)
+            throws IOException {
+        try {
+            gaps.flushReceived();
+        } catch (UnreadablePartitionException _) {
+            // The events before the unexplained gap remain.
+        }
+        if (!assembler.currentTransaction.isEmpty()) {
+            // The events of a transaction share a frame, so they become unreadable together.
+            long last = assembler.currentTransaction.getLast().sequence();
+            if (isReadable(assembler.partitionId, last)
+                    && !isReadable(assembler.partitionId, last + 1)
+                    && isReadable(assembler.partitionId, last)) {
+                assembler.flush();
+            }
+        }
+    }
+
+    private boolean isReadable(int partitionId, long sequence) throws IOException {
+        List<Event> found = new ArrayList<>();
+        try {
+            source.read(partitionId, sequence, sequence + 1, found::add);
+        } catch (UnreadablePartitionException _) {
+            return false;
+        }
+        return !found.isEmpty();
+    }
+
+    private Optional<OvertakenPartition> read(
+            long end,
+            BackupSink.@Nullable LastEvent last,
+            TransactionAssembler assembler,
+            ExpiredRangeFiller gaps)
+            throws IOException {
+        int partitionId = assembler.partitionId;
+        long previousEnd = assembler.sink.endOf(partitionId);
         source.read(
                 partitionId,
                 last == null ? previousEnd : Math.min(previousEnd, last.sequence()),
@@ -416,11 +519,16 @@ public final class EventBackup {
     }
 
     private void requireNotShorter(int partitionId, long end, long previousEnd) throws IOException {
-        if (previousEnd > end) {
+        if (previousEnd <= end || lagging.containsKey(partitionId)) {
+            return;
+        }
+        Optional<String> problem = source.problemOf(partitionId);
+        if (problem.isEmpty() && end >= 0) {
             throw target.divergedError(
                     "partition %d has %d events, but the last backup has %d"
                             .formatted(partitionId, end, previousEnd));
         }
+        onUnreadable(partitionId, problem.orElse("the partition has no leader, or is loading"));
     }
 
     /** Groups a partition's events into transactions and writes them to the sink. */

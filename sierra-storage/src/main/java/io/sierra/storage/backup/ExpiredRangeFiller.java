@@ -1,5 +1,6 @@
 package io.sierra.storage.backup;
 
+import io.sierra.storage.backup.internal.UnreadablePartitionException;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.segment.LostEntries;
 import java.io.IOException;
@@ -71,6 +72,11 @@ final class ExpiredRangeFiller implements EventBackup.Receiver {
         bufferedBytes = 0;
     }
 
+    /** Forwards the buffered events after a failed read. */
+    void flushReceived() throws IOException {
+        flushUpTo(buffered.isEmpty() ? next : buffered.getLast().sequence() + 1);
+    }
+
     private void forwardGap(long gapEnd, long readEnd) throws IOException {
         while (next < gapEnd) {
             ExpiredRange range = lastRange;
@@ -112,7 +118,7 @@ final class ExpiredRangeFiller implements EventBackup.Receiver {
     }
 
     private IOException missing(long sequence) {
-        return new IOException(
+        return new UnreadablePartitionException(
                 "partition %d lacks event %d: a store with an accepted data loss can only"
                                 .formatted(partitionId, sequence)
                         + " be backed up from its files, with --dir");

@@ -11,6 +11,7 @@ import io.sierra.storage.backup.TombstoneSpool.Tombstone;
 import io.sierra.storage.backup.internal.LaterDeletions;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.OrderFields;
 import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.internal.SnapshotStreamNaming;
 import io.sierra.storage.io.Device;
@@ -20,10 +21,12 @@ import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -36,7 +39,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A target may hold backups of a store that diverged after a restore. Its tombstones then name
  * versions that are different events in this history, or were never erased in it. So only backups
  * that continue the restored backup count: they must have the last event of each of its partitions
- * or, if that event has expired, the latest one before it.
+ * or, if that event has expired, the latest one before it. Of a store that took the target over,
+ * the erasures of the {@link SharedHistory} count too.
  */
 final class LaterTombstoneScanner {
     private static final String NOT_APPLIED = "; any tombstones there are not applied";
@@ -55,6 +59,16 @@ final class LaterTombstoneScanner {
 
     /** Caches the scan results by bucket count and file, because backups share most files. */
     private final Map<String, ScanResult> byFile = new HashMap<>();
+
+    /** The problems in the files that were scanned since the last report. */
+    private final List<String> problems = new ArrayList<>();
+
+    /**
+     * The oldest later base of the chain that is being scanned, unless it is the restored chain.
+     */
+    private @Nullable BackupManifest chainStart;
+
+    private @Nullable SharedHistory shared;
 
     private record EventPosition(int partitionId, long sequence) {}
 
@@ -109,47 +123,104 @@ final class LaterTombstoneScanner {
         manifest.partitions()
                 .forEach(end -> lastSequences.put(end.partitionId(), end.lastSequence()));
         BackupTarget.Contents contents = source.contents();
-        contents.problems().forEach(problem -> listener.damaged(problem + NOT_APPLIED));
+
         ids = contents.readable().stream().map(BackupManifest::id).toList();
+        for (String id : source.ids()) {
+            // The deltas, or the next base, have the tombstones of a folded base.
+            if (id.compareTo(manifest.id()) > 0 && !ids.contains(id) && !points.isFolded(id)) {
+                listener.damaged("the manifest of backup " + id + " is unreadable" + NOT_APPLIED);
+            }
+        }
         ScanResult unfolded = new ScanResult();
-        scanDeltasAfter(manifest, unfolded);
+        scanDeltas(manifest, unfolded);
         spool.accept(unfolded.records);
+        BackupManifest previous = manifest;
         for (BackupManifest later : contents.readable()) {
             if (later.id().compareTo(manifest.id()) > 0) {
-                collectFrom(later);
+                collectFrom(later, previous);
+                previous = later;
             }
         }
     }
 
-    private void collectFrom(BackupManifest later) throws IOException {
-        ScanResult theirs = scanUnshared(later, manifest);
-        scanDeltasAfter(later, theirs);
-        if (theirs.records.isEmpty()) {
-            return;
+    private void collectFrom(BackupManifest later, BackupManifest previous) throws IOException {
+        boolean isFolded = points.isFolded(later.id()) && points.haveSameHistory(previous, later);
+        if (!isFolded) {
+            chainStart = later;
+            shared = null;
         }
-        if (continuesRestoredBackup(
-                later, theirs.fingerprints, scanUnshared(manifest, later).fingerprints)) {
+        ScanResult theirs = scanUnshared(later, manifest);
+        if (isFolded && !problems.isEmpty()) {
+            problems.clear();
+            points.scanChain(
+                    previous.id(), BackupId.deltaOf(later.id()), sinkInto(theirs), problems::add);
+        }
+        problems.forEach(problem -> listener.damaged(problem + NOT_APPLIED));
+        scanDeltas(later, theirs);
+        BackupManifest start = Objects.requireNonNullElse(chainStart, later);
+        if (theirs.records.isEmpty()
+                || (continuesRestoredBackup(start) && continuesRestoredBackup(later))) {
             spool.accept(theirs.records);
         } else if (theirs.records.hasTombstones()) {
             listener.ofAnotherHistory(later.id());
+            if (BackupId.isBase(later.id())) {
+                TombstoneSpool.Selection erasures = new TombstoneSpool.Selection();
+                spool.readOnce(
+                        theirs.records, tombstone -> addIfShared(tombstone, start, erasures));
+                spool.accept(erasures);
+            }
+        }
+        problems.clear();
+    }
+
+    private void addIfShared(
+            Tombstone tombstone, BackupManifest base, TombstoneSpool.Selection erasures)
+            throws IOException {
+        Erasure erasure = tombstone.erasure();
+        if (erasure.expiry() != null) {
+            return;
+        }
+        if (shared == null) {
+            shared =
+                    new SharedHistory(
+                            restored.device(), manifest, source, base, points.laggingIn(base));
+        }
+        Erasure part = shared.sharedPartOf(erasure);
+        if (part != null) {
+            spool.add(
+                    erasures,
+                    Tombstone.FOREIGN,
+                    part,
+                    OrderFields.writeErasure(
+                            part, tombstone.key(), /* user= */ null, part.firstVersion()));
+        }
+        if (shared.isUndecided(erasure) || !tombstone.isStartKnown()) {
+            listener.skipped(
+                    erasure.streamId()
+                            + ": erased after a takeover; WARNING: the erasure may cover more of"
+                            + " the restored events; check the stream, and repeat EERASE");
         }
     }
 
     /** Scans the deltas that no later base includes. */
-    private void scanDeltasAfter(BackupManifest base, ScanResult scanned) throws IOException {
-        BackupSink sink =
-                new BackupSink() {
-                    @Override
-                    public void add(
-                            int partitionId, List<EventBackup.Event> transaction, long[] nanos)
-                            throws IOException {
-                        for (EventBackup.Event event : transaction) {
-                            scanEvent(partitionId, event, scanned);
-                        }
-                    }
-                };
+    private void scanDeltas(BackupManifest base, ScanResult scanned) throws IOException {
         points.scanUnfolded(
-                base.id(), ids, sink, problem -> listener.damaged(problem + NOT_APPLIED));
+                base.id(),
+                ids,
+                sinkInto(scanned),
+                problem -> listener.damaged(problem + NOT_APPLIED));
+    }
+
+    private BackupSink sinkInto(ScanResult scanned) {
+        return new BackupSink() {
+            @Override
+            public void add(int partitionId, List<EventBackup.Event> transaction, long[] nanos)
+                    throws IOException {
+                for (EventBackup.Event event : transaction) {
+                    scanEvent(partitionId, event, scanned);
+                }
+            }
+        };
     }
 
     /** Records an event if its stream holds snapshots, which limit only trims. */
@@ -201,11 +272,9 @@ final class LaterTombstoneScanner {
     }
 
     /** Returns true if {@code later} continues the restored backup, allowing for corruption. */
-    private boolean continuesRestoredBackup(
-            BackupManifest later,
-            Map<Integer, LocatedFingerprint> theirs,
-            Map<Integer, LocatedFingerprint> ours)
-            throws IOException {
+    private boolean continuesRestoredBackup(BackupManifest later) throws IOException {
+        Map<Integer, LocatedFingerprint> theirs = scanUnshared(later, manifest).fingerprints;
+        Map<Integer, LocatedFingerprint> ours = scanUnshared(manifest, later).fingerprints;
         Map<Integer, Long> ends = new HashMap<>();
         later.partitions().forEach(end -> ends.put(end.partitionId(), end.lastSequence()));
         // A cluster node deletes the partitions that have moved to other nodes.
@@ -234,7 +303,8 @@ final class LaterTombstoneScanner {
         int bucketId = manifest.store().partitioning().bucketOf(position.partitionId);
         for (SegmentCopy copy : manifest.segments()) {
             if (copy.bucketId() == bucketId && copy.segmentNumber() == their.segmentNumber) {
-                try (FrameWalk frames = holderOf(copy).walk(copy, manifest.idOf(copy))) {
+                try (FrameWalk frames =
+                        restored.walkRemains(manifest.inStore(copy), manifest.idOf(copy))) {
                     FrameReader frame = frames.frame();
                     EventFingerprint last =
                             null; // on a replica, a later frame replaces an earlier one
@@ -279,8 +349,7 @@ final class LaterTombstoneScanner {
     private ScanResult read(SegmentCopy copy, Partitioning layout) throws IOException {
         ScanResult scanned = new ScanResult();
         if (holderOf(copy).lengthOf(copy.file()) < 0) {
-            listener.damaged(
-                    source.describe(copy) + " is missing: its tombstones cannot be applied");
+            problems.add(source.describe(copy) + " is missing");
             return scanned;
         }
         try (FrameWalk frames = holderOf(copy).walkRemains(copy, manifest.idOf(copy))) {
@@ -296,7 +365,7 @@ final class LaterTombstoneScanner {
                         scanFrame(entry, scanned);
                     }
                 } else if (damage != null && !manifest.segments().contains(copy)) {
-                    listener.damaged(damage.problem() + NOT_APPLIED);
+                    problems.add(damage.problem());
                 }
             }
         }

@@ -34,6 +34,8 @@ final class ObjectLease implements Closeable {
 
     private long generation;
 
+    private long renewedNanos = System.nanoTime();
+
     ObjectLease(ObjectStore objects) {
         this.objects = objects;
     }
@@ -61,14 +63,31 @@ final class ObjectLease implements Closeable {
                         TimeUnit.SECONDS);
     }
 
-    /** Renews the lease; throws if another process may have held the lock in the meantime. */
+    /** Returns true if a lease is recent by the local clock. */
+    static boolean isHeld(ObjectStore objects) throws IOException {
+        Instant expired = Instant.now().minusSeconds(2 * EXPIRY_SECONDS);
+        return objects.list(FOLDER, "", Integer.MAX_VALUE).stream()
+                .anyMatch(lease -> lease.modified().isAfter(expired));
+    }
+
+    /** Throws if another process may have held the lock in the meantime. */
     void confirm() throws IOException {
-        if (!IoFutures.await(renewer.submit(this::renew))) {
+        if (!IoFutures.await(renewer.submit(this::isStillHeld))) {
             throw lost();
         }
     }
 
+    /**
+     * Avoids renewals, each of which leaves a version and a delete marker in a versioned bucket.
+     */
+    private boolean isStillHeld() throws IOException {
+        return System.nanoTime() - renewedNanos < TimeUnit.SECONDS.toNanos(RENEWAL_SECONDS)
+                ? objects.stat(prefix + generation).isPresent()
+                : renew();
+    }
+
     private boolean renew() throws IOException {
+        long start = System.nanoTime();
         String previous = prefix + generation;
         String next = prefix + (generation + 1);
         if (!objects.create(next, new byte[1])) { // left by a failed renewal, and perhaps expired
@@ -79,6 +98,7 @@ final class ObjectLease implements Closeable {
             return false;
         }
         generation++;
+        renewedNanos = start;
         objects.delete(previous);
         return true;
     }

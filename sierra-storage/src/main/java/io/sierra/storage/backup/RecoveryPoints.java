@@ -3,16 +3,21 @@ package io.sierra.storage.backup;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.backup.internal.ObjectStore;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 
 /** Selects, lists and verifies the times to which a target can be restored. */
 @Internal
 public final class RecoveryPoints {
+    private static final Duration MAX_CLOCK_ERROR = Duration.ofMinutes(1);
+
     private final BackupTarget target;
     private final DeltaLog log;
 
@@ -25,21 +30,30 @@ public final class RecoveryPoints {
      * Returns the backup that a restore to a time starts from; without a time, the newest backup.
      */
     public BackupManifest startOf(Optional<Instant> time) throws IOException {
+        return target.manifest(Optional.of(startIdOf(time)));
+    }
+
+    /** Like {@link #startOf}, but also if the manifest of that backup is corrupt. */
+    public String startIdOf(Optional<Instant> time) throws IOException {
         long until = time.map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
         for (String id : target.baseIds().reversed()) {
             if (BackupId.millisOf(id) <= until) {
-                return target.manifest(Optional.of(id));
+                return id;
             }
         }
+        List<String> ids = target.ids();
         if (time.isEmpty()) {
-            return target.manifest(Optional.empty());
+            return ids.isEmpty() ? target.manifest(Optional.empty()).id() : ids.getLast();
         }
-        for (String id : target.ids().reversed()) {
-            if (BackupId.millisOf(id) <= until) {
-                BackupManifest backup = target.manifest(Optional.of(id));
-                if (!Instant.parse(backup.finishedAt()).isAfter(time.get())) {
-                    return backup;
-                }
+        // An id is later than its backup if an earlier backup had a time in the future.
+        Map<String, Instant> ends = new HashMap<>();
+        target.contents()
+                .readable()
+                .forEach(backup -> ends.put(backup.id(), Instant.parse(backup.finishedAt())));
+        for (String id : ids.reversed()) {
+            if (!ends.getOrDefault(id, Instant.ofEpochMilli(BackupId.millisOf(id)))
+                    .isAfter(time.get())) {
+                return id;
             }
         }
         throw new IOException(
@@ -50,20 +64,56 @@ public final class RecoveryPoints {
     /** Describes the range of the recovery points, unless the target has no deltas. */
     public Optional<String> range() throws IOException {
         List<String> bases = target.baseIds();
+        return newest().map(newest ->
+                "recovery points from %s to %s"
+                        .formatted(
+                                Instant.ofEpochMilli(BackupId.millisOf(bases.getFirst())), newest));
+    }
+
+    /** Returns the newest recovery point, unless the target has no deltas. */
+    public Optional<Instant> newest() throws IOException {
+        List<String> bases = target.baseIds();
         if (bases.isEmpty()) {
             return Optional.empty();
         }
-        long newest =
-                log.newestOf(
-                                log.numbersAfter(BackupId.deltaOf(bases.getLast())),
-                                DeltaHeader::continuesChain)
-                        .map(DeltaHeader::millis)
-                        .orElse(BackupId.millisOf(bases.getLast()));
         return Optional.of(
-                "recovery points from %s to %s"
-                        .formatted(
-                                Instant.ofEpochMilli(BackupId.millisOf(bases.getFirst())),
-                                Instant.ofEpochMilli(newest)));
+                Instant.ofEpochMilli(
+                        log.newestAfter(
+                                        BackupId.deltaOf(bases.getLast()),
+                                        DeltaHeader::continuesChain)
+                                .map(DeltaHeader::millis)
+                                .orElse(BackupId.millisOf(bases.getLast()))));
+    }
+
+    /** Describes the problem if the newest recovery point is in the future. */
+    public static Optional<String> clockProblem(Instant newest) {
+        return Optional.of(newest)
+                .filter(time -> time.isAfter(Instant.now().plus(MAX_CLOCK_ERROR)))
+                .map(time ->
+                        "the newest recovery point has a time in the future, %s, so only a restore without --to-time has the newest events: if this machine's clock is correct, back up to a new target"
+                                .formatted(time));
+    }
+
+    /** Returns the partitions that end early in a backup, or in the result of a restore. */
+    public Set<Integer> laggingIn(BackupManifest backup) throws IOException {
+        return BackupId.isBase(backup.id())
+                ? entryOf(backup.id()).map(DeltaHeader::lagging).orElse(Set.of())
+                : target.markedLagging(backup.id());
+    }
+
+    private Optional<DeltaHeader> entryOf(String id) throws IOException {
+        return BackupId.isBase(id) ? log.headerIfIntact(BackupId.deltaOf(id)) : Optional.empty();
+    }
+
+    /** Returns true if a backup is known to be the sum of an older base and its deltas. */
+    boolean isFolded(String id) throws IOException {
+        return entryOf(id).filter(DeltaHeader::continuesChain).isPresent();
+    }
+
+    boolean haveSameHistory(BackupManifest a, BackupManifest b) throws IOException {
+        return entryOf(a.id())
+                .map(DeltaHeader::history)
+                .equals(entryOf(b.id()).map(DeltaHeader::history));
     }
 
     /** Reads all deltas, and returns the first problem after each base. */
@@ -76,6 +126,17 @@ public final class RecoveryPoints {
             try {
                 new DeltaChain(log, bases.get(i), BackupSink.DISCARD)
                         .replay(until, BackupSink.DISCARD, _ -> {});
+                if (until == Long.MAX_VALUE) {
+                    log.newestAfter(
+                                    BackupId.deltaOf(bases.get(i)),
+                                    delta -> delta.kind() != DeltaHeader.Kind.FENCE)
+                            .filter(delta -> !delta.continuesChain())
+                            .ifPresent(start ->
+                                    problems.add(
+                                            log.describe(start.number())
+                                                    + " belongs to a base whose manifest was lost"
+                                                    + " or never completed"));
+                }
             } catch (DamagedTargetException e) {
                 if (target.baseIds().contains(bases.get(i))) { // not pruned in the meantime
                     problems.add(String.valueOf(e.getMessage()));
@@ -102,21 +163,73 @@ public final class RecoveryPoints {
 
     /** Appends the deltas up to a time to the segments of a base, and returns the new manifest. */
     BackupManifest extend(
-            BackupTarget restored, BackupManifest base, long untilMillis, LongConsumer bytesRead)
+            BackupTarget restored,
+            BackupManifest base,
+            long untilMillis,
+            String requiredId,
+            BackupListener listener)
             throws IOException {
-        DeltaChain chain = null;
         try (BackupWriter writer =
                 BackupWriter.continuing(restored, base, System.currentTimeMillis())) {
-            chain = new DeltaChain(log, base.id(), writer);
-            chain.replay(untilMillis, writer, bytesRead);
-            return writer.finish(chain.last()).manifest();
-        } catch (DamagedTargetException e) {
-            long reached = chain == null ? BackupId.millisOf(base.id()) : chain.last().millis();
-            throw new IOException(
-                    "%s: restore the last recovery point before that file with --to-time %s"
-                            .formatted(e.getMessage(), Instant.ofEpochMilli(reached)),
-                    e);
+            if (!BackupId.isBase(base.id())) {
+                return writer.finish(
+                                base.id(),
+                                base.store(),
+                                () -> Instant.parse(base.finishedAt()),
+                                base.isOfOneInstant())
+                        .manifest();
+            }
+            Optional<DeltaHeader> first = entryOf(base.id());
+            if (first.isEmpty()) {
+                listener.warning(
+                        log.describe(BackupId.deltaOf(base.id()))
+                                + " is missing or corrupt, but holds no events");
+            }
+            DeltaChain chain = new DeltaChain(log, first.orElse(DeltaHeader.replacing(base)));
+            String problem;
+            try {
+                if (!chain.last().baseId().equals(base.id())) {
+                    chain = new DeltaChain(log, DeltaHeader.replacing(base));
+                    throw new DamagedTargetException(
+                            "the log does not belong to base " + base.id());
+                }
+                chain.replay(untilMillis, writer, listener::read);
+                if (chain.last().millis() >= BackupId.millisOf(requiredId)) {
+                    return writer.finish(chain.last()).manifest();
+                }
+                problem =
+                        "base %s was read from the server, so no older base leads to it"
+                                .formatted(requiredId);
+            } catch (DamagedTargetException e) {
+                problem = String.valueOf(e.getMessage());
+            }
+            throw brokenChain(problem, base, chain, untilMillis);
         }
+    }
+
+    /** Describes the events that the intact deltas after a gap show to be lost. */
+    private BrokenChainException brokenChain(
+            String problem, BackupManifest base, DeltaChain chain, long untilMillis)
+            throws IOException {
+        Instant reached = Instant.ofEpochMilli(chain.last().millis());
+        PartitionHeads before = new PartitionHeads(base);
+        scanChain(base.id(), chain.last().number() + 1, before, _ -> {});
+        PartitionHeads after = new PartitionHeads(before);
+        try (DeltaCursor cursor = new DeltaCursor(log, chain.last().number() + 1)) {
+            cursor.until(untilMillis).salvageChain(Long.MAX_VALUE, after, _ -> {});
+        }
+        StringBuilder text =
+                new StringBuilder(
+                        "%s\nthe events that were stored after %s are missing from a restore with --to-time %2$s"
+                                .formatted(problem, reached));
+        for (int id = 0; id < base.store().partitionCount(); id++) {
+            if (after.endOf(id) > before.endOf(id)) {
+                text.append(
+                        "\n  partition %d: from sequence %d to at least %d"
+                                .formatted(id, before.endOf(id), after.endOf(id) - 1));
+            }
+        }
+        return new BrokenChainException(text.toString(), reached);
     }
 
     /** Replays the deltas after a backup, unless the next of the given backups includes them. */
@@ -128,9 +241,15 @@ public final class RecoveryPoints {
         Optional<Long> next = nextBase(id, ids);
         if (next.isEmpty()
                 || log.headerIfIntact(next.get()).filter(DeltaHeader::continuesChain).isEmpty()) {
-            try (DeltaCursor cursor = new DeltaCursor(log, BackupId.deltaOf(id) + 1)) {
-                cursor.salvageChain(next.orElse(Long.MAX_VALUE), sink, problems);
-            }
+            scanChain(id, next.orElse(Long.MAX_VALUE), sink, problems);
+        }
+    }
+
+    /** Replays the intact deltas after a base, up to the entry {@code end}, exclusive. */
+    void scanChain(String baseId, long end, BackupSink sink, Consumer<String> problems)
+            throws IOException {
+        try (DeltaCursor cursor = new DeltaCursor(log, BackupId.deltaOf(baseId) + 1)) {
+            cursor.salvageChain(end, sink, problems);
         }
     }
 }

@@ -11,12 +11,9 @@ import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,8 +31,6 @@ import java.util.concurrent.TimeUnit;
  * accepts an incomplete restore as a store.
  */
 public final class Restore {
-    /** Files that a fresh file system or a lock attempt leaves in an otherwise empty directory. */
-    private static final Set<String> IGNORED_FILES = Set.of("lost+found", "LOCK");
 
     /** For the disk space estimate: indexes are usually smaller than half of the data. */
     private static final long INDEX_DIVISOR = 2;
@@ -53,7 +48,12 @@ public final class Restore {
 
     private MetaFile store;
 
-    private Restore(
+    /** The segments of the target that are known to be unusable, with the reasons. */
+    private Map<SegmentCopy, String> corrupt = new HashMap<>();
+
+    private boolean salvages;
+
+    Restore(
             BackupTarget source,
             BackupManifest manifest,
             Device device,
@@ -70,27 +70,7 @@ public final class Restore {
 
     /** Opens and locks the directory to restore into; throws if it is not empty or is locked. */
     public static Device openEmpty(Path directory) throws IOException {
-        if (Files.exists(directory)) {
-            try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
-                for (Path entry : entries) {
-                    if (!IGNORED_FILES.contains(String.valueOf(entry.getFileName()))) {
-                        throw new IOException(
-                                directory
-                                        + " is not empty: specify an empty or new directory, or"
-                                        + " delete the files that an interrupted restore left"
-                                        + " there");
-                    }
-                }
-            }
-        }
-        Device device = FileDevice.open(directory);
-        try {
-            device.lock();
-            return device;
-        } catch (IOException e) {
-            device.close();
-            throw e;
-        }
+        return RestoreDirectory.open(directory, /* resumes= */ false);
     }
 
     /**
@@ -143,39 +123,61 @@ public final class Restore {
             LaterDeletions deletions,
             Instant until)
             throws IOException {
-        return new Restore(source, manifest, device, listener, deletions)
-                .restore(until.toEpochMilli());
+        try {
+            return new Restore(source, manifest, device, listener, deletions)
+                    .run(
+                            until.toEpochMilli(),
+                            manifest.id(),
+                            new HashMap<>(),
+                            /* salvages= */ false);
+        } catch (IOException e) {
+            new RestoreDirectory(device).clear(e);
+            throw e;
+        }
     }
 
-    private Result restore(long untilMillis) throws IOException {
+    /**
+     * Restores the backup, and keeps the copied files after a failure.
+     *
+     * @param requiredId the backup whose events the deltas must reach
+     * @param corrupt the unusable segments, to which this run adds
+     * @param salvages true to restore the remains of unusable segments
+     * @throws DamagedTargetException if a segment is unusable
+     * @throws BrokenChainException if the deltas end too early
+     */
+    Result run(
+            long untilMillis, String requiredId, Map<SegmentCopy, String> corrupt, boolean salvages)
+            throws IOException {
+        this.corrupt = corrupt;
+        this.salvages = salvages;
         RecoveryPoints points = new RecoveryPoints(source);
         boolean hasDeltas =
                 BackupId.isBase(manifest.id()) && BackupId.millisOf(manifest.id()) < untilMillis;
         requireFiles();
+        RestoreDirectory directory = new RestoreDirectory(device);
+        Set<SegmentCopy> kept = directory.keepSegmentsOf(manifest);
         requireDiskSpace(
+                kept,
                 hasDeltas ? points.bytesAfter(manifest) : 0,
                 /* needsAllDeltas= */ untilMillis == Long.MAX_VALUE);
+        directory.begin();
+        copyAll(kept);
+        if (hasDeltas || salvages) {
+            applyDeltas(points, untilMillis, requiredId);
+        } else {
+            removeMisplacedPartitions();
+        }
         // The store that receives the tombstones needs most of the heap.
         int shardRecords = Math.ceilDiv(source.maxTombstones(), 4);
         try (TombstoneSpool spool = new TombstoneSpool(device, shardRecords)) {
-            return build(spool, hasDeltas, untilMillis);
+            Result result = build(spool);
+            directory.finish();
+            return result;
         }
     }
 
-    private Result build(TombstoneSpool spool, boolean hasDeltas, long untilMillis)
-            throws IOException {
-        try {
-            copyAll();
-            if (hasDeltas) {
-                applyDeltas(new RecoveryPoints(source), untilMillis);
-            } else {
-                removeMisplacedPartitions();
-            }
-            applyLaterErasures(spool);
-        } catch (IOException e) {
-            removeAll(e);
-            throw e;
-        }
+    private Result build(TombstoneSpool spool) throws IOException {
+        applyLaterErasures(spool);
         Map<Integer, String> damages = new TreeMap<>();
         for (int bucketId = 0; bucketId < manifest.store().bucketCount(); bucketId++) {
             damages.putAll(finishBucket(bucketId));
@@ -193,24 +195,23 @@ public final class Restore {
         return new Result(manifest, damages);
     }
 
-    private void applyDeltas(RecoveryPoints points, long untilMillis) throws IOException {
+    private void applyDeltas(RecoveryPoints points, long untilMillis, String requiredId)
+            throws IOException {
         Map<SegmentCopy, SegmentCopy> originals = new HashMap<>();
         BackupManifest base =
                 manifest.mapSegments(copy -> {
-                    SegmentCopy local =
-                            new SegmentCopy(
-                                    copy.bucketId(),
-                                    copy.segmentNumber(),
-                                    manifest.idOf(copy).dataFile(),
-                                    copy.lengthBytes(),
-                                    copy.sha256(),
-                                    copy.damages());
+                    SegmentCopy local = manifest.inStore(copy);
                     originals.put(local, copy);
                     return local;
                 });
         // Unchanged segments keep their names, by which the search for later tombstones skips them.
         manifest =
-                points.extend(BackupTarget.ofRestore(device), base, untilMillis, listener::read)
+                points.extend(
+                                BackupTarget.ofRestore(device),
+                                base,
+                                untilMillis,
+                                requiredId,
+                                listener)
                         .mapSegments(copy -> originals.getOrDefault(copy, copy));
         store = manifest.store();
     }
@@ -240,39 +241,44 @@ public final class Restore {
     }
 
     private void requireFiles() throws IOException {
-        List<String> problems = new ArrayList<>();
         for (SegmentCopy copy : manifest.segments()) {
             if (copy.file().isEmpty()) {
-                problems.addAll(copy.damages());
+                corrupt.put(copy, String.join("\n  ", copy.damages()));
                 continue;
             }
             long length = source.lengthOf(copy.file());
             if (length != copy.lengthBytes()) {
                 String found = length < 0 ? "missing" : length + " bytes long";
-                problems.add(
+                corrupt.put(
+                        copy,
                         "%s is %s, but should have %d bytes"
-                                .formatted(
-                                        source.device().describe(copy.file()),
-                                        found,
-                                        copy.lengthBytes()));
+                                .formatted(source.describe(copy), found, copy.lengthBytes()));
             }
         }
-        requireNoProblems(problems);
+        requireNoProblems();
     }
 
-    private void requireNoProblems(List<String> problems) throws IOException {
-        if (!problems.isEmpty()) {
-            throw new IOException(
-                    "backup %s is incomplete; restore another backup:\n  %s"
+    private void requireNoProblems() throws IOException {
+        List<String> problems =
+                manifest.segments().stream()
+                        .filter(corrupt::containsKey)
+                        .map(corrupt::get)
+                        .toList();
+        if (!problems.isEmpty() && !salvages) {
+            throw new DamagedTargetException(
+                    "backup %s is incomplete:\n  %s"
                             .formatted(manifest.id(), String.join("\n  ", problems)));
         }
     }
 
-    private void requireDiskSpace(long deltaBytes, boolean needsAllDeltas) throws IOException {
+    private void requireDiskSpace(Set<SegmentCopy> kept, long deltaBytes, boolean needsAllDeltas)
+            throws IOException {
         long length = 0;
         for (SegmentCopy copy : manifest.segments()) {
-            try (DeviceFile file = source.open(copy)) {
-                length += file.stored().size();
+            if (!kept.contains(copy) && !corrupt.containsKey(copy)) {
+                try (DeviceFile file = source.open(copy)) {
+                    length += file.stored().size();
+                }
             }
         }
         // All data is copied, and then read for the indexes.
@@ -287,21 +293,55 @@ public final class Restore {
         }
     }
 
-    private void copyAll() throws IOException {
-        List<String> problems = new ArrayList<>();
+    private void copyAll(Set<SegmentCopy> kept) throws IOException {
+        if (!kept.isEmpty()) {
+            listener.warning(
+                    "reusing %,d verified segments of an earlier attempt".formatted(kept.size()));
+        }
         for (SegmentCopy copy : manifest.segments()) {
-            SegmentId segment = manifest.idOf(copy);
-            device.createDirectories(segment.directory());
+            if (!kept.contains(copy)) {
+                copy(copy, manifest.idOf(copy));
+            }
+        }
+        requireNoProblems();
+        manifest =
+                manifest.mapSegments(copy ->
+                        corrupt.containsKey(copy)
+                                ? new SegmentCopy(
+                                        copy.bucketId(),
+                                        copy.segmentNumber(),
+                                        copy.file(),
+                                        copy.lengthBytes(),
+                                        /* sha256= */ "",
+                                        List.of(corrupt.get(copy)))
+                                : copy);
+    }
+
+    private void copy(SegmentCopy copy, SegmentId segment) throws IOException {
+        device.createDirectories(segment.directory());
+        long length = copy.file().isEmpty() ? -1 : source.lengthOf(copy.file());
+        if (length >= 0) {
             try (DeviceFile file = source.device().openForReading(copy.file())) {
                 SegmentCopier.Copied copied =
                         copier.copy(
                                 file.stored(), file.stored().size(), device, segment.dataFile());
-                problems.addAll(copied.problems());
+                List<String> problems = new ArrayList<>(copied.problems());
                 source.checksumProblem(copy, copied.sha256()).ifPresent(problems::add);
+                if (!problems.isEmpty()) {
+                    corrupt.putIfAbsent(copy, String.join("\n  ", problems));
+                }
             }
-            device.syncDirectory(segment.directory());
         }
-        requireNoProblems(problems);
+        if (length < copy.lengthBytes()) { // zeros stand in for the lost part of a salvaged segment
+            try (DeviceFile file =
+                    length < 0
+                            ? device.create(segment.dataFile())
+                            : device.open(segment.dataFile())) {
+                file.setSize(copy.lengthBytes());
+                file.sync();
+            }
+        }
+        device.syncDirectory(segment.directory());
     }
 
     private void removeMisplacedPartitions() throws IOException {
@@ -363,29 +403,6 @@ public final class Restore {
         try (DeviceFile file = device.open(manifest.idOf(copy).dataFile())) {
             file.setSize(copy.lengthBytes() + FrameEncoder.lengthOfEmpty());
             file.sync();
-        }
-    }
-
-    /** Deletes the restored files, so that the restore can be retried. */
-    private void removeAll(IOException cause) {
-        try {
-            for (int bucketId = 0; bucketId < store.bucketCount(); bucketId++) {
-                String segments = SegmentId.segmentsDirectory(bucketId);
-                for (String name : device.list(segments)) {
-                    String path = segments + "/" + name;
-                    if (!name.endsWith(AtomicFile.TEMPORARY_SUFFIX)) {
-                        for (String file : device.list(path)) {
-                            device.delete(path + "/" + file);
-                        }
-                    }
-                    device.delete(path);
-                }
-                device.delete(segments);
-                device.delete(SegmentId.bucketDirectory(bucketId));
-            }
-            device.delete("buckets");
-        } catch (IOException e) {
-            cause.addSuppressed(e);
         }
     }
 }

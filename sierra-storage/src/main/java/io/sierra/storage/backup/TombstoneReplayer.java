@@ -48,7 +48,7 @@ final class TombstoneReplayer {
     /** Short, because a restore with many tombstones waits for their compaction. */
     private static final long COMPACTION_DELAY_MILLIS = 2_000;
 
-    private static final String NOT_ERASED =
+    static final String NOT_ERASED =
             "; WARNING: a later erasure did not cover the trimmed events; repeat EERASE if you"
                     + " meant to erase the whole stream";
 
@@ -207,7 +207,8 @@ final class TombstoneReplayer {
         Set<RestoredStream> erased =
                 erasures.stream()
                         .filter(tombstone ->
-                                trims.containsKey(tombstone.stream())
+                                !tombstone.isStartKnown()
+                                        && trims.containsKey(tombstone.stream())
                                         && tombstone.erasure().firstSequence()
                                                 > trims.get(tombstone.stream()).firstSequence)
                         .map(Tombstone::stream)
@@ -224,6 +225,7 @@ final class TombstoneReplayer {
             }
         });
         erasures.stream()
+                .filter(tombstone -> !tombstone.isStartKnown())
                 .map(Tombstone::erasure)
                 .filter(erasure -> warns && mayFollowExpiry(erasure))
                 .map(erasure -> erasure.streamId() + ": expired events are restored" + NOT_ERASED)
@@ -334,6 +336,7 @@ final class TombstoneReplayer {
             StreamTrims later = trims.get(tombstone.stream());
             long first = tombstone.erasure().firstVersion();
             if (later != null
+                    && !tombstone.isStartKnown()
                     && (later.partial.contains(first) || (first > 0 && later.byAge == first))) {
                 streams.add(tombstone.stream());
             }
@@ -356,17 +359,30 @@ final class TombstoneReplayer {
         if (isOffline(store, id, erasure.streamId() + ": erasure from corrupt parts")) {
             return;
         }
+        long lastVersion = erasure.lastVersion();
+        if (tombstone.sequence() == Tombstone.FOREIGN) { // later versions are other events here
+            lastVersion =
+                    Math.min(
+                            lastVersion,
+                            store.reader()
+                                    .streamVersion(
+                                            erasure.streamId(),
+                                            tombstone.key(),
+                                            erasure.lastSequence() + 1));
+        }
         EraseOrder recreated =
-                EraseOrder.of(
-                        store.reader(),
-                        id,
-                        erasure.streamId(),
-                        tombstone.key(),
-                        store.reader().watermark(id),
-                        erasure.firstVersion(),
-                        erasure.lastVersion(),
-                        /* id= */ null,
-                        /* user= */ null);
+                lastVersion < erasure.firstVersion()
+                        ? null
+                        : EraseOrder.of(
+                                store.reader(),
+                                id,
+                                erasure.streamId(),
+                                tombstone.key(),
+                                store.reader().watermark(id),
+                                erasure.firstVersion(),
+                                lastVersion,
+                                /* id= */ null,
+                                /* user= */ null);
         if (recreated != null) {
             appender.append(store, id, recreated.event());
             listener.applied(

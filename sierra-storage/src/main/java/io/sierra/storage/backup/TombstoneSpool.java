@@ -4,6 +4,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.erase.OrderFields;
 import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -15,6 +16,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -29,16 +31,28 @@ import org.jspecify.annotations.Nullable;
  * Readers load one shard at a time. All records of a stream are in the same shard.
  */
 final class TombstoneSpool implements Closeable {
-    private static final String PATH = "later-tombstones";
+    static final String PATH = "later-tombstones";
     private static final int HEADER_BYTES = 3 * Integer.BYTES + Long.BYTES;
     private static final int BLOCK_BYTES = 64 << 10;
 
     /** Takes the place of the sequence in the record of a snapshot. */
     private static final long SNAPSHOT = -1;
 
-    /** A tombstone with its stream's key, which a prefix does not use. */
+    /**
+     * A tombstone with its stream's key, which a prefix does not use.
+     *
+     * @param erasure includes the trimmed events that an erasure requested
+     * @param isStartKnown false for an erasure of an older release, which may have requested more
+     */
     record Tombstone(
-            long sequence, Erasure erasure, PartitionKey key, TrimTombstoneMetadata details) {
+            long sequence,
+            Erasure erasure,
+            PartitionKey key,
+            TrimTombstoneMetadata details,
+            boolean isStartKnown) {
+        /** Takes the place of the sequence in an erasure from another history. */
+        static final long FOREIGN = Long.MAX_VALUE - 1;
+
         RestoredStream stream() {
             return new RestoredStream(erasure.partitionId(), erasure.streamId(), key);
         }
@@ -98,6 +112,7 @@ final class TombstoneSpool implements Closeable {
     private final Device device;
     private final int shardRecords;
     private final Set<Block> accepted = new LinkedHashSet<>();
+    private final Set<Block> visited = new HashSet<>();
 
     /** The accepted blocks that {@link #sharded} lacks. */
     private final Queue<Block> unsharded = new ArrayDeque<>();
@@ -149,6 +164,26 @@ final class TombstoneSpool implements Closeable {
         for (Block block : selection.blocks) {
             if (accepted.add(block)) {
                 unsharded.add(block);
+            }
+        }
+    }
+
+    interface TombstoneVisitor {
+        void visit(Tombstone tombstone) throws IOException;
+    }
+
+    /** Reads the tombstones of a selection, except for those that an earlier call has read. */
+    void readOnce(Selection selection, TombstoneVisitor visitor) throws IOException {
+        for (Block block : selection.blocks.stream().filter(visited::add).toList()) {
+            ByteBuffer in =
+                    ShardedFile.readFully(Objects.requireNonNull(file), block.offset, block.length);
+            while (in.hasRemaining()) {
+                int partitionId = in.position(in.position() + Integer.BYTES).getInt();
+                long sequence = in.getLong();
+                byte[] body = DeltaRecords.bytes(in, in.getInt());
+                if (sequence != SNAPSHOT) {
+                    visitor.visit(tombstone(partitionId, sequence, body));
+                }
             }
         }
     }
@@ -232,7 +267,22 @@ final class TombstoneSpool implements Closeable {
         Erasure erasure = Objects.requireNonNull(Erasure.parse(partitionId, 0, 0, 0, payload));
         boolean isPrefix = erasure.expiry() instanceof Expiry.Prefix;
         PartitionKey key = isPrefix ? Erasure.keyOf(partitionId) : Erasure.keyIn(payload);
-        return new Tombstone(sequence, erasure, key, TrimTombstoneMetadata.parse(payload));
+        long from = erasure.expiry() == null ? OrderFields.fromVersionIn(payload) : -1;
+        if (0 <= from && from < erasure.firstVersion()) {
+            erasure =
+                    new Erasure(
+                            partitionId,
+                            0,
+                            0,
+                            0,
+                            erasure.streamId(),
+                            from,
+                            erasure.lastVersion(),
+                            /* firstSequence= */ 0,
+                            erasure.lastSequence());
+        }
+        return new Tombstone(
+                sequence, erasure, key, TrimTombstoneMetadata.parse(payload), from >= 0);
     }
 
     @Override

@@ -2,11 +2,14 @@ package io.sierra.storage.erase;
 
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.index.StreamHash;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.LostEntries;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.LongBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -15,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
-import org.agrona.collections.LongArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +50,8 @@ public final class GoneRuns {
 
     private static final int NONE = -1;
 
+    private static final int CHUNK_FRAMES = 1_024;
+
     /** Identifies the stream versions that would be reused unless a frame recorded them. */
     @FunctionalInterface
     public interface LastVersions {
@@ -57,7 +61,9 @@ public final class GoneRuns {
 
     private final IntPredicate partitions;
     private final LastVersions lastVersions;
-    private final LongArrayList planned = new LongArrayList();
+    private final List<LongBuffer> planned = new ArrayList<>();
+    private int count;
+    private boolean isOffHeap;
 
     /** Numbers of the planned frames that record stream versions. */
     private final BitSet naming = new BitSet();
@@ -80,9 +86,16 @@ public final class GoneRuns {
         this.lastVersions = lastVersions;
     }
 
+    /** Keeps the plan of up to 40 MB outside the heap, for a tool with a small heap. */
+    @Internal
+    public GoneRuns offHeap() {
+        isOffHeap = true;
+        return this;
+    }
+
     /** Returns true if the planned segment contains any {@code GONE} frame. */
     public boolean hasRuns() {
-        return IntStream.range(0, count()).anyMatch(number -> get(number, LAST_INDEX) != NO_RUN);
+        return IntStream.range(0, count).anyMatch(number -> get(number, LAST_INDEX) != NO_RUN);
     }
 
     /** Returns true if the partition's expired entries may be replaced by marker frames. */
@@ -148,7 +161,7 @@ public final class GoneRuns {
 
     /** Adds the next frame as free space, because its contents are obsolete. */
     void addFreeSpace(FrameReader frame) {
-        int last = count() - 1;
+        int last = count - 1;
         if (last != NONE && endOf(last) == frame.fileOffset()) {
             long length = get(last, LENGTH) + frame.storedBytes();
             if (length <= (get(last, LAST_INDEX) == NO_RUN ? MAX_FILLER_BYTES : MAX_GONE_BYTES)) {
@@ -172,12 +185,16 @@ public final class GoneRuns {
     }
 
     private int begin(FrameReader frame) {
-        planned.addLong(frame.fileOffset());
-        planned.addLong(frame.storedBytes());
-        for (int field = LAST_INDEX; field < FIELDS; field++) {
-            planned.addLong(NO_RUN);
+        if (count % CHUNK_FRAMES == 0) {
+            int longs = CHUNK_FRAMES * FIELDS;
+            planned.add(
+                    isOffHeap
+                            ? ByteBuffer.allocateDirect(longs * Long.BYTES).asLongBuffer()
+                            : LongBuffer.allocate(longs));
         }
-        return count() - 1;
+        set(count, OFFSET, frame.fileOffset());
+        set(count, LENGTH, frame.storedBytes());
+        return count++; // the other fields are 0, which is NO_RUN
     }
 
     /**
@@ -187,10 +204,10 @@ public final class GoneRuns {
      */
     int lengthAt(FrameReader frame) {
         long offset = frame.fileOffset();
-        while (next < count() && endOf(next) <= offset) {
+        while (next < count && endOf(next) <= offset) {
             next++;
         }
-        if (next == count() || offset < get(next, OFFSET)) {
+        if (next == count || offset < get(next, OFFSET)) {
             return -1;
         }
         return offset == get(next, OFFSET) ? (int) get(next, LENGTH) : 0;
@@ -217,19 +234,15 @@ public final class GoneRuns {
                         naming.get(next) ? versionsOf(first) : List.of());
     }
 
-    private int count() {
-        return planned.size() / FIELDS;
-    }
-
     private long endOf(int number) {
         return get(number, OFFSET) + get(number, LENGTH);
     }
 
     private long get(int number, int field) {
-        return planned.getLong(number * FIELDS + field);
+        return planned.get(number / CHUNK_FRAMES).get(number % CHUNK_FRAMES * FIELDS + field);
     }
 
     private void set(int number, int field, long value) {
-        planned.setLong(number * FIELDS + field, value);
+        planned.get(number / CHUNK_FRAMES).put(number % CHUNK_FRAMES * FIELDS + field, value);
     }
 }

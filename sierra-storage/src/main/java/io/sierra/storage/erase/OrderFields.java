@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.internal.TrimTombstoneMetadata;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -24,6 +25,7 @@ public final class OrderFields {
     static final String LAST_VERSION = "last_version";
     static final String FIRST_SEQUENCE = "first_sequence";
     static final String LAST_SEQUENCE = "last_sequence";
+    private static final String FROM_VERSION = "from_version";
     private static final String ALL = "all";
     private static final String SNAPSHOTS_END = "snapshots_end";
     private static final String PREFIX = "prefix";
@@ -53,6 +55,38 @@ public final class OrderFields {
             PartitionKey key,
             @Nullable String user,
             TrimTombstoneMetadata details) {
+        return write(tombstone, key, user, details, /* fromVersion= */ -1);
+    }
+
+    /** Encodes an erasure that also covers the trimmed events from {@code fromVersion} on. */
+    @Internal
+    public static byte[] writeErasure(
+            Erasure tombstone, PartitionKey key, @Nullable String user, long fromVersion) {
+        return write(
+                tombstone,
+                key,
+                user,
+                TrimTombstoneMetadata.NONE,
+                tombstone.firstVersion() == 0 ? -1 : fromVersion);
+    }
+
+    /**
+     * Returns the first version that an erasure requested, or -1 if its payload does not record it.
+     */
+    @Internal
+    public static long fromVersionIn(byte[] payload) throws IOException {
+        OrderFields fields = read(payload);
+        return fields.values.containsKey(FROM_VERSION)
+                ? fields.number(FROM_VERSION)
+                : fields.number(FIRST_VERSION) == 0 ? 0 : -1;
+    }
+
+    private static byte[] write(
+            Erasure tombstone,
+            PartitionKey key,
+            @Nullable String user,
+            TrimTombstoneMetadata details,
+            long fromVersion) {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         try (JsonGenerator json = JSON.createGenerator(text)) {
             json.writeStartObject();
@@ -73,6 +107,9 @@ public final class OrderFields {
                 if (snapshotsEnd > 0) {
                     json.writeNumberField(SNAPSHOTS_END, snapshotsEnd);
                 }
+            }
+            if (fromVersion >= 0) {
+                json.writeNumberField(FROM_VERSION, fromVersion);
             }
             details.write(json);
             if (user != null) {

@@ -4,6 +4,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
@@ -56,7 +57,49 @@ public record EraseOrder(
                         /* expiry= */ null);
         return erasure == null
                 ? null
-                : of(erasure, partitionKey, id, user, TrimTombstoneMetadata.NONE);
+                : of(
+                        erasure,
+                        id,
+                        OrderFields.writeErasure(erasure, partitionKey, user, firstVersion));
+    }
+
+    /**
+     * Like {@link #of}, but returns a tombstone with an empty range if all events of the range have
+     * been trimmed. A restore that brings these events back needs the tombstone.
+     */
+    @Internal
+    public static @Nullable EraseOrder includingTrimmed(
+            EventReader reader,
+            int partitionId,
+            StreamId streamId,
+            PartitionKey key,
+            long watermark,
+            long firstVersion,
+            long lastVersion,
+            @Nullable EventId id,
+            @Nullable String user)
+            throws IOException {
+        EraseOrder existing =
+                of(
+                        reader,
+                        partitionId,
+                        streamId,
+                        key,
+                        watermark,
+                        firstVersion,
+                        lastVersion,
+                        id,
+                        user);
+        if (existing != null) {
+            return existing;
+        }
+        long last = Math.min(lastVersion, reader.streamVersion(streamId, key, watermark));
+        Erasure empty =
+                new Erasure(
+                        partitionId, 0, 0, 0, streamId, last + 1, last, watermark, watermark - 1);
+        return last < firstVersion
+                ? null
+                : of(empty, id, OrderFields.writeErasure(empty, key, user, firstVersion));
     }
 
     /** Describes the events that currently exist in a version range; null if there are none. */
@@ -113,6 +156,10 @@ public record EraseOrder(
             @Nullable EventId id,
             @Nullable String user,
             TrimTombstoneMetadata details) {
+        return of(erasure, id, OrderFields.write(erasure, key, user, details));
+    }
+
+    private static EraseOrder of(Erasure erasure, @Nullable EventId id, byte[] payload) {
         NewEvent event =
                 new NewEvent(
                         Erasure.STREAM,
@@ -120,7 +167,7 @@ public record EraseOrder(
                         id,
                         new ExpectedVersion.Any(),
                         NewEvent.NOW,
-                        OrderFields.write(erasure, key, user, details),
+                        payload,
                         NO_METADATA);
         return new EraseOrder(
                 erasure.firstVersion(),

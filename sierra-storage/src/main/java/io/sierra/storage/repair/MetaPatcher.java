@@ -1,17 +1,20 @@
 package io.sierra.storage.repair;
 
 import io.sierra.protocol.id.OwnStreams;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.BackupTarget;
+import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
@@ -22,6 +25,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -91,6 +95,11 @@ public final class MetaPatcher {
         }
         if (!device.exists(MetaFile.PATH)) {
             requireAllOf(manifests.getLast());
+            if (device.exists(BackupDirectoryLayout.UNFINISHED_RESTORE)) {
+                throw new IOException(
+                        device.describe("")
+                                + " holds an interrupted restore: run the restore again");
+            }
         }
         MetaFile meta = inBackup;
         for (String feature : featuresAfter(manifests.getLast())) {
@@ -126,17 +135,40 @@ public final class MetaPatcher {
                             .mapToInt(SegmentCopy::segmentNumber)
                             .max()
                             .orElse(0);
+            Set<StreamKey> strayStreams = new HashSet<>();
             for (SegmentFile segment : store.segments(bucketId)) {
-                if (segment.id().segmentNumber() >= firstNew && segment.hasFrames()) {
+                if (segment.hasFrames()) {
                     try (FrameWalk frames = store.walk(segment, _ -> {})) {
                         while (frames.nextValid()) {
-                            addFeatures(frames.frame(), features);
+                            if (takesOver(frames.frame(), strayStreams)) {
+                                features.add(Features.TAKEOVERS);
+                            }
+                            if (segment.id().segmentNumber() >= firstNew) {
+                                addFeatures(frames.frame(), features);
+                            }
                         }
                     }
                 }
             }
         }
         return features;
+    }
+
+    /**
+     * Returns true if the frame continues a system stream that has a client's events, of any age.
+     */
+    private static boolean takesOver(FrameReader frame, Set<StreamKey> strayStreams) {
+        boolean isFound = false;
+        while (frame.kind().hasEvents() && frame.nextEvent()) {
+            StreamId stream = frame.streamId();
+            if (OwnStreams.isStrayKey(stream, frame.partitionKey())) {
+                strayStreams.add(StreamKey.of(stream, frame.partitionId()));
+            } else if (OwnStreams.contains(stream)) {
+                isFound |= strayStreams.contains(StreamKey.of(stream, frame.partitionId()));
+            }
+        }
+        frame.rewindEvents();
+        return isFound;
     }
 
     private static void addFeatures(FrameReader frame, Set<String> features) {

@@ -145,10 +145,10 @@ public final class RepairReport {
             lines.add(isAnythingGivenUp ? "nothing else is lost" : "nothing is lost");
         } else {
             lines.add(
-                    "the data marked LOST is not in any of the given backups, so its partitions"
-                        + " stay offline for reads and appends; 'sierradb dump' prints their"
-                        + " remaining events; --accept-loss discards the lost data and brings the"
-                        + " partitions back online");
+                    "this command cannot restore the data marked LOST, so its partitions stay"
+                        + " offline for reads and appends; 'sierradb dump' prints their remaining"
+                        + " events; if no other backup has that data, --accept-loss discards it"
+                        + " permanently and brings the partitions back online");
         }
         return lines;
     }

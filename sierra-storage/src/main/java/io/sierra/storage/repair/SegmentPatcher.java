@@ -10,6 +10,7 @@ import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameEncoder;
@@ -85,7 +86,17 @@ final class SegmentPatcher {
         if (backups.isPresent()) {
             BackupTarget.Contents contents = backups.get().contents();
             contents.problems().forEach(problems);
-            this.newestFirst = contents.readable().reversed();
+            // The segments of another store, or of a network backup, have other offsets and
+            // checksums.
+            this.newestFirst =
+                    contents.readable().reversed().stream()
+                            .filter(backup -> backup.storeId().equals(store.meta().storeId()))
+                            .toList();
+            if (newestFirst.size() < contents.readable().size()) {
+                problems.accept(
+                        "the backups are not used: they were made with --address, or of another"
+                                + " store");
+            }
         } else {
             this.newestFirst = List.of();
         }
@@ -121,7 +132,8 @@ final class SegmentPatcher {
     }
 
     /** Repairs a compacted segment from the longest usable copy; returns no patches if none is. */
-    private List<SegmentPatch> replaceFrames(SegmentFile segment, List<ByteRange> corrupt) {
+    private List<SegmentPatch> replaceFrames(SegmentFile segment, List<ByteRange> corrupt)
+            throws UnreachableException {
         List<SegmentCopy> longestFirst = new ArrayList<>(copiesOf(segment.id()));
         longestFirst.sort(Comparator.comparingLong(SegmentCopy::lengthBytes).reversed());
         for (SegmentCopy copy : longestFirst) {
@@ -133,6 +145,8 @@ final class SegmentPatcher {
                 if (!patches.isEmpty()) {
                     return patches;
                 }
+            } catch (UnreachableException e) {
+                throw e; // an outage must not look like a loss
             } catch (IOException e) {
                 problems.accept(String.valueOf(e.getMessage()));
             }
@@ -309,8 +323,9 @@ final class SegmentPatcher {
     private Optional<PatchCandidate> openEnd(SegmentFile segment, ByteRange range, LogEnd before)
             throws IOException {
         List<PatchCandidate> all = new ArrayList<>();
-        copiesOf(segment.id())
-                .forEach(copy -> all.addAll(candidatesIn(copy, segment, List.of(range), before)));
+        for (SegmentCopy copy : copiesOf(segment.id())) {
+            all.addAll(candidatesIn(copy, segment, List.of(range), before));
+        }
         if (!all.stream().allMatch(PatchCandidate::isOfAcceptedLoss)) {
             all.removeIf(PatchCandidate::isOfAcceptedLoss);
         }
@@ -407,7 +422,8 @@ final class SegmentPatcher {
 
     /** Returns patches for those ranges that the copy covers; none if the copy is unusable. */
     private List<PatchCandidate> candidatesIn(
-            SegmentCopy copy, SegmentFile segment, List<ByteRange> ranges, LogEnd before) {
+            SegmentCopy copy, SegmentFile segment, List<ByteRange> ranges, LogEnd before)
+            throws UnreachableException {
         try {
             BackupTarget target = backups.orElseThrow();
             BackupCopyScan contents = contentsOf(copy, segment, ranges);
@@ -451,6 +467,8 @@ final class SegmentPatcher {
                 }
             }
             return found;
+        } catch (UnreachableException e) {
+            throw e;
         } catch (IOException e) {
             problems.accept(String.valueOf(e.getMessage()));
             return List.of();

@@ -25,6 +25,7 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -46,8 +47,8 @@ import picocli.CommandLine.Parameters;
         },
         exitCodeList = {
             "0:Success.",
-            "1:The command failed or found corruption. If it found corruption, the backup contains"
-                    + " all intact data.",
+            "1:The command failed, found corruption or could not read a partition. In the last two"
+                    + " cases, the backup contains all readable data.",
             "2:Invalid usage."
         },
         footer = {
@@ -209,12 +210,15 @@ final class BackupCommand extends StoreCommand {
                     (backups, progress) ->
                             EventBackup.make(
                                     cut.store(),
-                                    cut.ends(),
-                                    cut.isOfOneInstant(),
+                                    new EventBackup.Cut(
+                                            cut.store().features(),
+                                            cut.ends(),
+                                            cut.isOfOneInstant()),
                                     source,
                                     backups,
                                     progress,
-                                    InstantSource.system()),
+                                    InstantSource.system(),
+                                    /* skipsUnreadable= */ true),
                     source::noteCompleted);
         }
     }
@@ -242,8 +246,8 @@ final class BackupCommand extends StoreCommand {
                         err())) {
             if (continuous.follows) {
                 follower.follow(continuous.interval());
-            } else {
-                follower.runOnce();
+            } else if (!follower.runOnce()) {
+                return 1;
             }
         } catch (DivergedStoreException e) {
             throw new CommandFailedException(
@@ -263,8 +267,30 @@ final class BackupCommand extends StoreCommand {
         Backup.Result run(BackupTarget backups, BackupProgress progress) throws IOException;
     }
 
-    /** Runs the backup, and calls {@code onCompleted} if it found no corruption. */
+    /** Runs the backup, and once more if it can prune a full target. */
     private int runBackup(
+            TargetLocation location, UUID storeId, BackupAction action, Runnable onCompleted)
+            throws IOException {
+        try {
+            return attempt(location, storeId, action, onCompleted);
+        } catch (IOException e) {
+            if (keep == null || !BackupTarget.meansFull(e.getMessage())) {
+                throw e;
+            }
+            List<String> removed;
+            try (BackupTarget backups = location.open()) {
+                removed = backups.pruneFull(storeId, keep);
+            }
+            if (removed.isEmpty()) {
+                throw e;
+            }
+            removed.forEach(id -> out().println("removed backup " + id));
+            return attempt(location, storeId, action, onCompleted);
+        }
+    }
+
+    /** Runs the backup, and calls {@code onCompleted} if it could read all data. */
+    private int attempt(
             TargetLocation location, UUID storeId, BackupAction action, Runnable onCompleted)
             throws IOException {
         PrintWriter out = out();
@@ -295,6 +321,10 @@ final class BackupCommand extends StoreCommand {
             BackupProgress.printConsistencyNote(manifest, out);
             if (backups.isPartial(manifest)) {
                 PartialStoreWarning.printForPartialBackup(manifest, err);
+            }
+            if (progress.isIncomplete()) {
+                out.flush();
+                return 1;
             }
             if (progress.corruptionCount() == 0 && manifest.damages().isEmpty()) {
                 out.flush();

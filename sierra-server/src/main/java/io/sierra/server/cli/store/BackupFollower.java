@@ -3,13 +3,14 @@ package io.sierra.server.cli.store;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.transfer.RemoteServer;
 import io.sierra.server.cli.transfer.RemoteStore;
+import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.ContinuousBackup;
+import io.sierra.storage.backup.RecoveryPoints;
 import io.sierra.storage.backup.internal.DivergedStoreException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.FileSystemException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -21,7 +22,6 @@ final class BackupFollower implements AutoCloseable {
     private static final Duration MAX_BACKOFF = Duration.ofSeconds(30);
     private static final Executor BACKGROUND =
             task -> Thread.ofPlatform().daemon().name("sierra-backup-fold").start(task);
-    private static final Duration MAX_CLOCK_ERROR = Duration.ofMinutes(1);
 
     private final RemoteServer server;
     private final ContinuousBackup backup;
@@ -34,6 +34,9 @@ final class BackupFollower implements AutoCloseable {
 
     private Duration pacingInterval = Duration.ZERO;
 
+    /** The listener of the last attempt to add a recovery point. */
+    private BackupProgress listener;
+
     BackupFollower(
             RemoteServer server,
             RemoteStore connection,
@@ -45,19 +48,31 @@ final class BackupFollower implements AutoCloseable {
         this.connection = connection;
         this.backup = backup;
         this.progress = progress;
+        this.listener = progress.get();
         this.out = out;
         this.err = err;
     }
 
-    /** Adds one recovery point, and reports success only after checking the target. */
-    void runOnce() throws IOException {
+    /** Adds one recovery point, checks the target, and returns true if the point is complete. */
+    boolean runOnce() throws IOException {
         long start = System.nanoTime();
-        ContinuousBackup.Point point = advance(Runnable::run);
+        ContinuousBackup.Point point;
+        try {
+            point = advance(Runnable::run);
+        } catch (IOException e) {
+            if (!BackupTarget.meansFull(e.getMessage())) {
+                throw e;
+            }
+            point = advance(Runnable::run); // the failure has started the pruning
+        }
         if (!backup.maintain(Runnable::run, progress.get())) {
             point = advance(Runnable::run);
         }
         print(point);
-        connected().noteRecoveryPoint(since(start));
+        if (!listener.isIncomplete()) {
+            connected().noteRecoveryPoint(since(start));
+        }
+        return !listener.isIncomplete();
     }
 
     /** Runs until the thread is interrupted, or until the target rejects the store. */
@@ -70,17 +85,15 @@ final class BackupFollower implements AutoCloseable {
         while (true) {
             long start = System.nanoTime();
             try {
+                boolean wasIncomplete = listener.isIncomplete();
                 ContinuousBackup.Point point = advance(BACKGROUND);
-                if (point.time().isAfter(Instant.now().plus(MAX_CLOCK_ERROR))) {
-                    throw new IOException(
-                            "the backup has a time in the future, %s, so --to-time cannot select the new events: correct the clock, or use a new target"
-                                    .formatted(point.time()));
-                }
                 // Withholding the report raises the alert on the age of the recovery point.
-                if (maintain(BACKGROUND) && !backup.isMaintenanceOverdue()) {
+                if (maintain(BACKGROUND)
+                        && !backup.isMaintenanceOverdue()
+                        && !listener.isIncomplete()) {
                     connected().noteRecoveryPoint(since(start));
                 }
-                if (!isAnnounced || failures > 0) {
+                if (!isAnnounced || failures > 0 || wasIncomplete != listener.isIncomplete()) {
                     print(point);
                 }
                 isAnnounced = true;
@@ -110,9 +123,14 @@ final class BackupFollower implements AutoCloseable {
 
     private ContinuousBackup.Point advance(Executor maintenance) throws IOException {
         RemoteStore source = connected();
-        BackupProgress listener = progress.get();
+        BackupProgress earlier = listener;
+        listener = progress.get();
+        listener.continueAfter(earlier);
         try {
-            return backup.advance(source.cut().store(), source.history(), source, listener);
+            ContinuousBackup.Point point =
+                    backup.advance(source.cut().store(), source.history(), source, listener);
+            RecoveryPoints.clockProblem(point.time()).ifPresent(listener::incomplete);
+            return point;
         } catch (IOException e) {
             if (!(e instanceof DivergedStoreException)) {
                 var _ = maintain(maintenance); // a full target accepts deltas only after pruning
@@ -148,7 +166,12 @@ final class BackupFollower implements AutoCloseable {
     }
 
     private void print(ContinuousBackup.Point point) {
-        out.printf("recovery point %s: %,d events%n", point.time(), point.events()).flush();
+        out.printf(
+                        "recovery point %s: %,d events%s%n",
+                        point.time(),
+                        point.events(),
+                        listener.isIncomplete() ? "; not reported to monitoring" : "")
+                .flush();
     }
 
     private void warn(String context, Exception cause) {

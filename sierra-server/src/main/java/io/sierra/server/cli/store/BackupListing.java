@@ -26,6 +26,7 @@ final class BackupListing {
         if (verifies && contents.readable().isEmpty()) {
             problems.add("the target contains no backup that can be restored");
         }
+        RecoveryPoints points = new RecoveryPoints(backups);
         Map<SegmentCopy, Optional<String>> checked = new HashMap<>();
         for (BackupManifest manifest : contents.readable()) {
             List<String> found = new ArrayList<>(manifest.damages());
@@ -47,15 +48,17 @@ final class BackupListing {
                     manifest.events(),
                     manifest.segments().size(),
                     manifest.lengthBytes(),
-                    backups.isPartial(manifest) ? ", PARTIAL" : "",
+                    backups.isPartial(manifest)
+                            ? ", PARTIAL"
+                            : points.laggingIn(manifest).isEmpty() ? "" : ", INCOMPLETE",
                     !found.isEmpty() ? ", DAMAGED" : verifies ? ", verified" : "");
             out.flush();
         }
-        RecoveryPoints points = new RecoveryPoints(backups);
         points.range().ifPresent(out::println);
         out.flush();
         if (verifies) {
             problems.addAll(points.verify());
+            points.newest().flatMap(RecoveryPoints::clockProblem).ifPresent(problems::add);
         }
         problems.forEach(err::println);
         err.flush();

@@ -4,31 +4,53 @@ import io.sierra.server.cli.tool.Progress;
 import io.sierra.server.text.internal.ControlCharacters;
 import io.sierra.storage.backup.BackupListener;
 import io.sierra.storage.backup.BackupManifest;
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Shows the progress of a backup or restore and throttles its reads. */
-final class BackupProgress implements BackupListener {
+final class BackupProgress implements BackupListener, AutoCloseable {
     private final PrintWriter err;
     private final Progress progress;
     private final ReadThrottle throttle;
     private long plannedBytes;
     private long readBytes;
     private long corruptionCount;
+    private final Set<String> shortcomings = new LinkedHashSet<>();
+    private Set<String> reported = Set.of();
     private final TruncatedList applied = new TruncatedList();
     private final TruncatedList skipped = new TruncatedList();
 
-    /** Counts lines but keeps only the first hundred for printing. */
+    /** Counts lines but keeps only the first hundred for printing. A file may get all lines. */
     private static final class TruncatedList {
         private static final int MAX_LINES = 100;
 
         private final List<String> first = new ArrayList<>();
         private long count;
+        private @Nullable Path path;
+        private @Nullable PrintWriter file;
 
         void add(String line) {
             if (++count <= MAX_LINES) {
                 first.add(ControlCharacters.escape(line));
+            } else if (path != null) {
+                try {
+                    if (file == null) {
+                        file = new PrintWriter(Files.newBufferedWriter(path));
+                        first.forEach(file::println);
+                    }
+                    file.println(ControlCharacters.escape(line));
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
             }
         }
 
@@ -38,7 +60,14 @@ final class BackupProgress implements BackupListener {
                 first.forEach(line -> out.println("  " + line));
             }
             if (count > MAX_LINES) {
-                out.printf("  and %,d more%n", count - MAX_LINES);
+                out.printf(
+                        "  and %,d more%s%n",
+                        count - MAX_LINES,
+                        file == null
+                                ? ""
+                                : file.checkError()
+                                        ? "; cannot write the list to " + path
+                                        : "; all are listed in " + path);
             }
         }
     }
@@ -85,6 +114,44 @@ final class BackupProgress implements BackupListener {
     }
 
     @Override
+    public void warning(String problem) {
+        progress.clear();
+        err.println(
+                "sierradb: "
+                        + problem.lines()
+                                .map(ControlCharacters::escape)
+                                .collect(Collectors.joining(System.lineSeparator())));
+        err.flush();
+    }
+
+    @Override
+    public void incomplete(String problem) {
+        if (shortcomings.add(problem) && !reported.contains(problem)) {
+            warning(problem);
+        }
+    }
+
+    boolean isIncomplete() {
+        return !shortcomings.isEmpty();
+    }
+
+    /** Suppresses the problems that an earlier run has already printed. */
+    void continueAfter(BackupProgress earlier) {
+        reported = earlier.shortcomings;
+    }
+
+    void listSkippedIn(Path file) {
+        skipped.path = file;
+    }
+
+    @Override
+    public void close() {
+        if (skipped.file != null) {
+            skipped.file.close();
+        }
+    }
+
+    @Override
     public void applied(String deletion) {
         applied.add(deletion);
     }
@@ -99,8 +166,12 @@ final class BackupProgress implements BackupListener {
         progress.clear();
         err.printf(
                 "note: the history of backup %s has diverged from the restored backup, so its"
-                        + " tombstones are not applied%n",
-                backupId);
+                        + " %s%n",
+                backupId,
+                backupId.contains("_")
+                        ? "trims are not applied, and its erasures only to the events that both"
+                                + " share"
+                        : "tombstones are not applied");
         err.flush();
     }
 

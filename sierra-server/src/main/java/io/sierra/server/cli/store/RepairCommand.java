@@ -1,5 +1,6 @@
 package io.sierra.server.cli.store;
 
+import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.tool.Progress;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
@@ -16,7 +17,9 @@ import io.sierra.storage.repair.RepairRun;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -72,15 +75,29 @@ final class RepairCommand extends StoreCommand {
         try (TargetLocation location =
                         target == null
                                 ? null
-                                : TargetArgument.open(
-                                        target, this::inWorkingDirectory, /* staging= */ null);
+                                : TargetArgument.openPatiently(
+                                        target, this::inWorkingDirectory, err());
                 BackupTarget backups = location == null ? null : location.open();
                 StoreFiles store = MetaPatcher.open(directory, Optional.ofNullable(backups))) {
             lock(store);
             RepairPlan plan = plan(store, Optional.ofNullable(backups));
             List<String> lines =
-                    new RepairReport(store, plan)
-                            .lines().stream().map(ControlCharacters::escape).toList();
+                    new ArrayList<>(
+                            new RepairReport(store, plan)
+                                    .lines().stream().map(ControlCharacters::escape).toList());
+            if (location != null
+                    && backups != null
+                    && !(plan.lost().isEmpty() && plan.accepted().isEmpty())
+                    && mayHoldMore(location, backups, store)) {
+                if (acceptLoss) {
+                    throw new CommandFailedException(
+                            restoreAdvice(directory)
+                                    + "\n"
+                                    + "to discard the corrupt data instead, run --accept-loss"
+                                    + " without --from");
+                }
+                lines.set(lines.size() - 1, restoreAdvice(directory)); // instead of --accept-loss
+            }
             if (plan.isEmpty() && plan.lost().isEmpty()) {
                 out().println("there is nothing to repair");
                 plan.problems()
@@ -110,6 +127,30 @@ final class RepairCommand extends StoreCommand {
             out().flush();
         }
         return verify(directory);
+    }
+
+    /** Returns true if a target may have events that a repair cannot use. */
+    private static boolean mayHoldMore(
+            TargetLocation location, BackupTarget backups, StoreFiles store) throws IOException {
+        return location.isContinuous()
+                || backups.contents().readable().stream()
+                        .anyMatch(backup -> !backup.storeId().equals(store.meta().storeId()));
+    }
+
+    private String restoreAdvice(Path directory) {
+        return
+"""
+repair cannot use the backups in %s, because they were made with --address, or of another store; they may still contain the corrupt events. To lose nothing:
+1. Keep %s unchanged.
+2. Start the server, stop all writers, and run your backup with --address once more, which stores the new events of all readable partitions.
+3. Restore into a new directory:
+  sierradb restore %1$s --dir %s
+4. If a partition ends early, its newer events exist only in the old directory, where 'sierradb dump' prints them.\
+"""
+                .formatted(
+                        ShellWord.of(Objects.requireNonNull(target)),
+                        directory,
+                        ShellWord.of(directory + "-restored"));
     }
 
     private RepairPlan plan(StoreFiles store, Optional<BackupTarget> backups) throws IOException {

@@ -8,9 +8,11 @@ import io.sierra.server.config.SettingsException;
 import io.sierra.storage.archive.internal.RestoreDrillGuard;
 import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupTarget;
+import io.sierra.storage.backup.FallbackRestore;
 import io.sierra.storage.backup.RecoveryPoints;
 import io.sierra.storage.backup.Restore;
 import io.sierra.storage.backup.TargetLocation;
+import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.backup.internal.HistoryId;
 import io.sierra.storage.backup.internal.LaterDeletions;
 import io.sierra.storage.io.Device;
@@ -32,13 +34,15 @@ import picocli.CommandLine.Parameters;
         name = "restore",
         description = {
             "Create a store from a backup.",
-            "The data directory must be empty or must not exist. The command verifies the checksum"
-                    + " of every file and builds the indexes."
+            "The data directory must be empty, or hold an unfinished restore, whose verified"
+                + " segments are reused. The command verifies the checksum of every file and builds"
+                + " the indexes. If a base is corrupt, the command uses an older base and its"
+                + " deltas."
         },
         exitCodeList = {
             "0:Success.",
-            "1:The command failed, the backup was taken from a corrupt store, or later erasures in"
-                    + " a continuous backup are unreadable.",
+            "1:The command failed, a partition is offline or ends early, or later erasures in a"
+                    + " continuous backup are unreadable.",
             "2:Invalid usage."
         },
         footer = {
@@ -98,6 +102,14 @@ final class RestoreCommand extends StoreCommand {
             description = "Create a trial copy, whose server never writes to cold storage.")
     private boolean isDrill;
 
+    @Option(
+            names = "--salvage",
+            description =
+                    "If every usable backup has missing or corrupt segments, restore all other"
+                            + " events. The affected partitions are offline until you run repair"
+                            + " --accept-loss.")
+    private boolean salvages;
+
     RestoreCommand(Host host) {
         super(host);
     }
@@ -134,29 +146,40 @@ final class RestoreCommand extends StoreCommand {
         Optional<Instant> time = Optional.ofNullable(toTime).map(this::parseTime);
         Instant until = time.orElse(Instant.ofEpochMilli(backup == null ? Long.MAX_VALUE : 0));
         try (TargetLocation location =
-                        TargetArgument.open(
-                                requireNonNull(target),
-                                this::inWorkingDirectory,
-                                /* staging= */ null);
+                        TargetArgument.openPatiently(
+                                requireNonNull(target), this::inWorkingDirectory, err);
                 BackupTarget backups = location.open()) {
-            BackupManifest start =
-                    backup == null
-                            ? new RecoveryPoints(backups).startOf(time)
-                            : backups.manifest(Optional.of(backup));
-            if (time.isPresent() && Instant.parse(start.finishedAt()).isAfter(until)) {
-                throw wrongUsage(
-                        "--to-time must not be before the end of --backup, " + start.finishedAt());
+            RecoveryPoints points = new RecoveryPoints(backups);
+            String startId = backup == null ? points.startIdOf(time) : backup;
+            if (backup != null && (time.isPresent() || !backups.ids().contains(backup))) {
+                String end = backups.manifest(Optional.of(backup)).finishedAt();
+                if (time.isPresent() && Instant.parse(end).isAfter(until)) {
+                    throw wrongUsage("--to-time must not be before the end of --backup, " + end);
+                }
             }
             boolean isByTime = time.isPresent() || location.isContinuous();
             BackupManifest manifest;
             Path directory = dataDirectory();
             boolean isIntact;
-            try (Device device = Restore.openEmpty(directory)) {
-                BackupProgress progress =
-                        new BackupProgress(
-                                err, progress(Progress.Unit.BYTES), ReadThrottle.UNLIMITED);
-                Restore.Result restored =
-                        Restore.restore(backups, start, device, progress, deletions, until);
+            try (Device device = FallbackRestore.open(directory);
+                    BackupProgress progress =
+                            new BackupProgress(
+                                    err, progress(Progress.Unit.BYTES), ReadThrottle.UNLIMITED)) {
+                progress.listSkippedIn(directory.resolve(BackupDirectoryLayout.SKIPPED_DELETIONS));
+                Optional<Instant> newest =
+                        time.isPresent() || backup != null ? points.newest() : Optional.empty();
+                if (time.isPresent()) {
+                    newest.flatMap(RecoveryPoints::clockProblem).ifPresent(progress::incomplete);
+                }
+                FallbackRestore.Outcome outcome =
+                        new FallbackRestore(
+                                        backups,
+                                        new FallbackRestore.Request(
+                                                startId, until, deletions, salvages),
+                                        device,
+                                        progress)
+                                .run(new Variants(directory));
+                Restore.Result restored = outcome.result();
                 manifest = restored.manifest();
                 Map<Integer, String> offlineReasons = restored.offlineReasons();
                 HistoryId.create(device);
@@ -173,6 +196,31 @@ final class RestoreCommand extends StoreCommand {
                 manifest.damages().forEach(reason -> err.println("corrupt: " + reason));
                 offlineReasons.forEach((partition, reason) ->
                         err.printf("partition %d is offline: %s%n", partition, reason));
+                if (salvages && !manifest.damages().isEmpty()) {
+                    err.println(
+                            "to list the lost events, run this command, and add --yes to bring"
+                                    + " their partitions online without them:\n"
+                                    + "  sierradb repair --accept-loss --dir "
+                                    + ShellWord.of(directory));
+                }
+                for (int id : points.laggingIn(manifest)) {
+                    long end =
+                            manifest.partitions().stream()
+                                    .filter(partition -> partition.partitionId() == id)
+                                    .mapToLong(BackupManifest.PartitionEnd::events)
+                                    .sum();
+                    progress.incomplete(
+                            "partition %d ends early: the backup could not read its events from sequence %d on"
+                                    .formatted(id, end));
+                }
+                if (time.isEmpty()
+                        && newest.filter(Instant.parse(manifest.finishedAt())::isBefore)
+                                .isPresent()) {
+                    err.printf(
+                            "note: --backup restores no deltas; without that option, the command"
+                                    + " restores the newest recovery point, %s%n",
+                            newest.get());
+                }
                 err.flush();
                 progress.printDeletions(out);
                 if (isByTime) {
@@ -180,9 +228,16 @@ final class RestoreCommand extends StoreCommand {
                 }
                 out.printf(
                         "restored backup %s to %s: %,d events, %,d bytes in %.1f s%n",
-                        start.id(), directory, manifest.events(), manifest.lengthBytes(), seconds);
+                        outcome.startId(),
+                        directory,
+                        manifest.events(),
+                        manifest.lengthBytes(),
+                        seconds);
                 out.flush();
-                isIntact = offlineReasons.isEmpty() && manifest.damages().isEmpty();
+                isIntact =
+                        !progress.isIncomplete()
+                                && offlineReasons.isEmpty()
+                                && manifest.damages().isEmpty();
                 // Damage to later backups may have hidden an erasure.
                 isIntact &= !isByTime || skipLaterDeletions || progress.corruptionCount() == 0;
             }
@@ -190,6 +245,38 @@ final class RestoreCommand extends StoreCommand {
             out.println(CONSUMER_ADVICE);
             out.flush();
             return isIntact ? 0 : 1;
+        }
+    }
+
+    /** Formats this command with other options, for the advice after a failure. */
+    private final class Variants implements FallbackRestore.Advice {
+        private final Path directory;
+
+        Variants(Path directory) {
+            this.directory = directory;
+        }
+
+        @Override
+        public String selecting(String options) {
+            return command(" " + options + (salvages ? " --salvage" : ""));
+        }
+
+        @Override
+        public String salvaging() {
+            return command(
+                    (backup == null ? "" : " --backup " + ShellWord.of(backup))
+                            + (toTime == null ? "" : " --to-time " + toTime)
+                            + " --salvage");
+        }
+
+        private String command(String options) {
+            return "sierradb restore "
+                    + ShellWord.of(requireNonNull(target))
+                    + options
+                    + (skipLaterDeletions ? " --as-it-was" : undoTrims ? " --undo-trims" : "")
+                    + (isDrill ? " --drill" : "")
+                    + " --dir "
+                    + ShellWord.of(directory);
         }
     }
 }

@@ -1,6 +1,8 @@
 package io.sierra.server.cli.store;
 
+import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.internal.ObjectStore;
+import io.sierra.storage.io.UnreachableException;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -36,6 +38,8 @@ final class S3ObjectStore implements ObjectStore {
     /** S3 accepts up to 10,000 parts of at least 5 MB, so the largest segment (10 GB) fits. */
     static final int PART_BYTES = 8 << 20;
 
+    private static final String UNSORTED =
+            ": a backup needs sorted listings with start-after; use a general purpose bucket";
     private static final int MAX_KEYS_PER_PAGE = 1000;
     private static final int PRECONDITION_FAILED = 412;
     private static final int RANGE_NOT_SATISFIABLE = 416;
@@ -47,26 +51,36 @@ final class S3ObjectStore implements ObjectStore {
     /** Empty, or ends with a slash. */
     private final String prefix;
 
-    private S3ObjectStore(S3Client client, String bucket, String prefix) {
+    private final OutageWait outages;
+
+    private S3ObjectStore(S3Client client, String bucket, String prefix, OutageWait outages) {
+        this.outages = outages;
         this.client = client;
         this.bucket = bucket;
         this.prefix = prefix;
     }
 
-    /** Opens {@code s3://bucket/prefix}, and checks that the bucket can be listed. */
-    static ObjectStore open(String url) throws IOException {
-        return open(url, S3Clients.fromEnvironment());
+    static ObjectStore open(String url, S3ClientBuilder builder) throws IOException {
+        return open(url, builder, OutageWait.NONE);
     }
 
-    static ObjectStore open(String url, S3ClientBuilder builder) throws IOException {
+    /** Opens {@code s3://bucket/prefix}, and checks that the bucket can be listed. */
+    static ObjectStore open(String url, S3ClientBuilder builder, OutageWait outages)
+            throws IOException {
         Matcher parts = URL.matcher(url);
         if (!parts.matches()) {
             throw new IOException("invalid target " + url + ": expected s3://BUCKET/PREFIX");
         }
+        if (parts.group(1).endsWith("--x-s3")) {
+            throw new IOException(url + " is in a directory bucket" + UNSORTED);
+        }
         String path = Objects.requireNonNullElse(parts.group(2), "");
         var store =
                 new S3ObjectStore(
-                        S3Clients.build(builder), parts.group(1), path.isEmpty() ? "" : path + "/");
+                        S3Clients.build(builder),
+                        parts.group(1),
+                        path.isEmpty() ? "" : path + "/",
+                        outages);
         try {
             // Also keeps a mistyped name from creating a bucket, as some servers do at a write.
             store.list("", "", 1);
@@ -160,6 +174,10 @@ final class S3ObjectStore implements ObjectStore {
 
     @Override
     public byte[] read(String key, long offset, int maxLength) throws IOException {
+        return outages.call(() -> readOnce(key, offset, maxLength));
+    }
+
+    private byte[] readOnce(String key, long offset, int maxLength) throws IOException {
         if (maxLength == 0) return new byte[0]; // S3 ignores an empty range and sends everything.
         var request =
                 GetObjectRequest.builder()
@@ -190,6 +208,10 @@ final class S3ObjectStore implements ObjectStore {
 
     @Override
     public Optional<Entry> stat(String key) throws IOException {
+        return outages.call(() -> statOnce(key));
+    }
+
+    private Optional<Entry> statOnce(String key) throws IOException {
         try {
             HeadObjectResponse head = client.headObject(r -> r.bucket(bucket).key(prefix + key));
             return Optional.of(new Entry(key, head.contentLength(), head.lastModified()));
@@ -202,6 +224,18 @@ final class S3ObjectStore implements ObjectStore {
 
     @Override
     public List<Entry> list(String folder, String afterKey, int limit) throws IOException {
+        List<Entry> entries = outages.call(() -> listOnce(folder, afterKey, limit));
+        String previous = afterKey;
+        for (Entry entry : entries) {
+            if (folder.equals("log") && entry.key().compareTo(previous) <= 0) {
+                throw new IOException(describe(folder) + " is listed out of order" + UNSORTED);
+            }
+            previous = entry.key();
+        }
+        return entries;
+    }
+
+    private List<Entry> listOnce(String folder, String afterKey, int limit) throws IOException {
         var request =
                 ListObjectsV2Request.builder()
                         .bucket(bucket)
@@ -257,9 +291,15 @@ final class S3ObjectStore implements ObjectStore {
                                     + ": "
                                     + cause.rawMessage();
                 };
-        return new IOException(
-                "cannot %s %s: %s".formatted(verb, describe(key), reason.replaceAll("\\s+", " ")),
-                cause);
+        String message =
+                "cannot %s %s: %s".formatted(verb, describe(key), reason.replaceAll("\\s+", " "));
+        int status = status(cause);
+        boolean isOutage =
+                status == 0 || status == 408 || status == 429 || (status >= 500 && status != 501);
+        IOException failure =
+                isOutage ? new UnreachableException(message) : new IOException(message);
+        failure.initCause(cause);
+        return failure;
     }
 
     private static String reasonOf(S3Exception rejection) {
@@ -267,6 +307,14 @@ final class S3ObjectStore implements ObjectStore {
         String reason = "status " + rejection.statusCode();
         if (details.errorCode() != null) {
             reason += " (%s: %s)".formatted(details.errorCode(), details.errorMessage());
+        }
+        if ("InvalidObjectState".equals(details.errorCode())) {
+            return reason
+                    + "; the object is archived: restore it with 'aws s3api restore-object', and"
+                    + " exclude the target from archive storage classes and tiers";
+        }
+        if (BackupTarget.meansFull(reason)) {
+            return reason + "; the bucket is full: raise its quota, or lower --keep-days or --keep";
         }
         return switch (rejection.statusCode()) {
             case 301 -> reason + "; set AWS_REGION to the bucket's region";

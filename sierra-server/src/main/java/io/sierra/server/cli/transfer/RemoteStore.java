@@ -11,15 +11,18 @@ import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.EventBackup;
+import io.sierra.storage.backup.internal.UnreadablePartitionException;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.read.StreamKey;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
@@ -33,17 +36,29 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
     /** Polling interval while waiting for committed events to reach the connected node. */
     private static final long PAUSE_MILLIS = 20;
 
+    private static final long RETRY_MILLIS = 200;
+
+    /** Part of the error for a partition that waits for a repair. */
+    private static final String OFFLINE = " is offline";
+
     private final ReconnectingClient link;
     private final Cut cut;
     private final UUID history;
     private ScanPacer pacer;
     private boolean wasLastCutOfOneInstant;
+    private boolean skipsUnavailable = true;
+
+    /** Temporary errors are not retried before this time, so that they delay a backup only once. */
+    private long retriesFromNanos = System.nanoTime();
+
+    private final long connectedNanos = System.nanoTime();
 
     /**
      * A consistent snapshot position: the point in each partition up to which a backup reads.
      *
      * @param store the metadata of the store that is backed up
-     * @param ends the exclusive end sequence of each partition
+     * @param ends the exclusive end sequence of each partition, or -1 if the partition is
+     *     unavailable
      * @param isOfOneInstant true if the ends form a point-in-time snapshot across partitions
      */
     public record Cut(MetaFile store, List<Long> ends, boolean isOfOneInstant) {}
@@ -56,7 +71,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
     public RemoteStore(RemoteServer server) throws IOException {
         link = new ReconnectingClient(server, TIMEOUT);
         try {
-            RespValue.Dictionary reply = link.call(List.of("ECUT")).asDictionary();
+            RespValue.Dictionary reply = takeCut();
             cut = read(reply);
             history = historyIn(reply, cut);
             pacer = pacerFor(Duration.ZERO, cut);
@@ -67,6 +82,70 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
             link.close();
             throw e;
         }
+    }
+
+    /** Right after connecting, waits for partitions that are loading or electing a leader. */
+    private RespValue.Dictionary takeCut() throws IOException {
+        while (skipsUnavailable) {
+            if (link.call(List.of("ECUT", "AVAILABLE"), StoredFractions.UNSUPPORTED)
+                    instanceof RespValue.Dictionary reply) {
+                int unavailable = read(reply).ends().indexOf(-1L);
+                if (unavailable < 0
+                        || System.nanoTime() - connectedNanos > TIMEOUT.toNanos()
+                        || problemOf(unavailable).orElse("").contains(OFFLINE)) {
+                    return reply;
+                }
+                ReconnectingClient.pause(RETRY_MILLIS);
+            } else {
+                skipsUnavailable = false;
+            }
+        }
+        return link.call(List.of("ECUT")).asDictionary();
+    }
+
+    @Internal
+    @Override
+    public Optional<String> problemOf(int partitionId) throws IOException {
+        return link.send(List.of(List.of("EPSEQ", partitionId))).getFirst()
+                        instanceof RespValue.Failed error
+                ? Optional.of(error.message())
+                : Optional.empty();
+    }
+
+    /** Sends a command whose failure concerns only the partition that the command reads. */
+    private RespValue callOnPartition(Object... command) throws IOException {
+        long start = System.nanoTime();
+        while (true) {
+            RespValue reply;
+            try {
+                reply = link.send(List.of(List.of(command))).getFirst();
+            } catch (CommandFailedException e) {
+                if (!(e.getCause() instanceof SocketTimeoutException)) {
+                    throw e;
+                }
+                var _ = link.call(List.of("PING")); // fails unless only the read hangs
+                throw unreadable("the server does not answer the read");
+            }
+            if (!(reply instanceof RespValue.Failed error)
+                    || error.message().startsWith(StoredFractions.UNSUPPORTED)) {
+                return reply;
+            }
+            if (error.code().equals("NOPERM") || error.code().equals("NOAUTH")) {
+                throw RespValue.unexpected(error);
+            }
+            if (!ReconnectingClient.isTemporary(error)
+                    || error.message().contains(OFFLINE)
+                    || start - retriesFromNanos < 0
+                    || System.nanoTime() - start > TIMEOUT.toNanos()) {
+                throw unreadable(error.message());
+            }
+            ReconnectingClient.pause(RETRY_MILLIS);
+        }
+    }
+
+    private UnreadablePartitionException unreadable(String reason) {
+        retriesFromNanos = System.nanoTime() + 2 * TIMEOUT.toNanos();
+        return new UnreadablePartitionException(reason);
     }
 
     /** Spreads the reads after each later cut over a part of the interval between the cuts. */
@@ -123,7 +202,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
 
     @Override
     public EventBackup.Cut cutAgain() throws IOException {
-        RespValue.Dictionary reply = link.call(List.of("ECUT")).asDictionary();
+        RespValue.Dictionary reply = takeCut();
         Cut later = read(reply);
         if (!historyIn(reply, later).equals(history)) {
             throw new IOException("another store now answers at the server's address");
@@ -177,9 +256,22 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
             throws IOException {
         long next = first;
         long lastProgressNanos = System.nanoTime();
+        int maxEvents = PAGE_EVENTS;
         while (next < end) {
-            Object[] command = {"EPSCAN", partitionId, next, end - 1, "COUNT", pacer.pageEvents()};
-            List<RespValue.Dictionary> events = StreamRef.eventsOf(link.call(List.of(command)));
+            int count = Math.min(maxEvents, pacer.pageEvents());
+            List<RespValue.Dictionary> events;
+            try {
+                events =
+                        StreamRef.eventsOf(
+                                callOnPartition(
+                                        "EPSCAN", partitionId, next, end - 1, "COUNT", count));
+            } catch (UnreadablePartitionException e) {
+                if (count == 1 || !String.valueOf(e.getMessage()).startsWith("READERR")) {
+                    throw e;
+                }
+                maxEvents = Math.ceilDiv(count, 10); // to get the events before the unreadable one
+                continue;
+            }
             Map<Long, Integer> fractions = StoredFractions.of(events, link);
             for (RespValue.Dictionary element : events) {
                 EventBackup.Event event = event(element);
@@ -192,7 +284,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
             } else if (isGap(partitionId, next, end)) {
                 return;
             } else if (System.nanoTime() - lastProgressNanos > TIMEOUT.toNanos()) {
-                throw new IOException(
+                throw unreadable(
                         "timed out waiting for the server to return committed event %d of partition %d"
                                 .formatted(next, partitionId));
             } else {
@@ -207,8 +299,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
      */
     private boolean isGap(int partitionId, long first, long end) throws IOException {
         List<RespValue.Dictionary> next =
-                StreamRef.eventsOf(
-                        link.call(List.of("EPSCAN", partitionId, first, "+", "COUNT", 1)));
+                StreamRef.eventsOf(callOnPartition("EPSCAN", partitionId, first, "+", "COUNT", 1));
         if (!next.isEmpty()) {
             return next.getFirst().number("partition_sequence") >= end;
         }
@@ -218,10 +309,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
 
     @Override
     public @Nullable ExpiredRange gone(int partitionId, long first, long end) throws IOException {
-        RespValue reply =
-                link.call(
-                        List.of("ECUT", "GONE", partitionId, first, end),
-                        StoredFractions.UNSUPPORTED);
+        RespValue reply = callOnPartition("ECUT", "GONE", partitionId, first, end);
         if (!(reply instanceof RespValue.Dictionary range)) {
             return null;
         }
@@ -254,7 +342,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
                 "COUNT",
                 "" + PAGE_EVENTS
             };
-            List<RespValue> events = elements(link.call(List.of(command)).asDictionary(), "events");
+            List<RespValue> events = elements(callOnPartition(command).asDictionary(), "events");
             if (events.isEmpty()) {
                 return;
             }

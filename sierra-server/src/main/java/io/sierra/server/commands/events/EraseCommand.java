@@ -67,7 +67,7 @@ public final class EraseCommand implements ServerCommand {
                                 .formatted(positions, streamId, PositionStreams.STAYS));
             }
             EraseOrder tombstone =
-                    EraseOrder.of(
+                    EraseOrder.includingTrimmed(
                             reader,
                             partitionId,
                             streamId,

@@ -34,8 +34,7 @@ import java.util.UUID;
  */
 public final class CutCommand extends ImmediateCommand {
     private static final String NO_PERMISSION =
-            "NOPERM a backup needs permission to read all streams: grant ~* and, for $users,"
-                    + " +acl|setuser";
+            "NOPERM a backup needs permission to read all streams: grant %R~* and %R~$users";
 
     /** Maximum number of events in a reply to ECUT FRACTIONS. */
     private static final int MAX_FRACTIONS = 1_000;
@@ -46,10 +45,15 @@ public final class CutCommand extends ImmediateCommand {
         boolean isDone = (request.count() == 2 || request.count() == 3) && request.is(1, "DONE");
         boolean listsExpired = request.count() == 5 && request.is(1, "GONE");
         boolean listsFractions = request.count() == 5 && request.is(1, "FRACTIONS");
-        if (request.count() > 1 && !isDone && !listsExpired && !listsFractions) {
+        boolean skipsUnavailable = request.count() == 2 && request.is(1, "AVAILABLE");
+        if (request.count() > 1
+                && !isDone
+                && !skipsUnavailable
+                && !listsExpired
+                && !listsFractions) {
             throw new RefusedException(
-                    "ERR syntax error, expected ECUT [DONE], or ECUT GONE|FRACTIONS <partition>"
-                            + " <start> <end>");
+                    "ERR syntax error, expected ECUT [AVAILABLE|DONE], or ECUT GONE|FRACTIONS"
+                            + " <partition> <start> <end>");
         }
         if (limits != null && !limits.seesWholeStore()) {
             throw new RefusedException(NO_PERMISSION);
@@ -73,8 +77,10 @@ public final class CutCommand extends ImmediateCommand {
             long ageMillis =
                     request.count() == 3 ? number(request, 2, "age", Integer.MAX_VALUE) : 0;
             client.async()
-                    .beginBlocking(
-                            () -> isDone ? recordBackup(client, ageMillis) : takeSnapshot(client));
+                    .beginBlocking(() ->
+                            isDone
+                                    ? recordBackup(client, ageMillis)
+                                    : takeSnapshot(client, skipsUnavailable));
         }
     }
 
@@ -163,9 +169,12 @@ public final class CutCommand extends ImmediateCommand {
     }
 
     /** Takes the snapshot, which involves other nodes. */
-    private static Runnable takeSnapshot(Client client) {
+    private static Runnable takeSnapshot(Client client, boolean skipsUnavailable) {
         try {
-            ConsistentSnapshot snapshot = client.node().consistentSnapshot();
+            ConsistentSnapshot snapshot =
+                    skipsUnavailable
+                            ? client.node().snapshotOfAvailable()
+                            : client.node().consistentSnapshot();
             // A restored cluster has a new store id, on which all nodes agree.
             Optional<UUID> history =
                     client.node().clusterStatus() == null

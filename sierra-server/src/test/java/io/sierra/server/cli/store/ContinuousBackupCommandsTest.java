@@ -7,6 +7,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -64,6 +65,29 @@ final class ContinuousBackupCommandsTest {
         assertThat(succeed("restore target --dir second")).contains(": 2 events");
         try (RealServer second = RealServer.withSmallSegmentsIn(home.resolve("second"))) {
             assertThat(run(backupOf(second)).err()).contains("owns the target");
+        }
+    }
+
+    @Test
+    void restore_listsManySkippedDeletionsInAFile() throws IOException {
+        try (RealServer server = RealServer.withSmallSegmentsIn(home.resolve("live"));
+                RespClient client = new RespClient(server.address())) {
+            for (int i = 0; i < 102; i++) {
+                client.call("EAPPEND", "customer-" + i, "Placed");
+            }
+            String time =
+                    succeed(backupOf(server) + " --take-over")
+                            .replaceAll("(?s).*recovery point (\\S+):.*", "$1");
+            for (int i = 0; i < 102; i++) {
+                client.call("ETRIM", "customer-" + i, "ALL");
+            }
+            succeed(backupOf(server));
+
+            assertThat(succeed("restore target --dir copy --to-time " + time))
+                    .contains("and 2 more; all are listed in ");
+            assertThat(Files.readAllLines(home.resolve("copy/skipped-deletions.txt")))
+                    .hasSize(102)
+                    .contains("customer-101: the deleted stream is restored");
         }
     }
 

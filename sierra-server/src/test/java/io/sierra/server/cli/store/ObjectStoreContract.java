@@ -15,6 +15,7 @@ import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -76,6 +77,20 @@ abstract class ObjectStoreContract {
 
             assertThat(store.stat("a").orElseThrow().size()).isEqualTo(contents.length);
             assertThat(Arrays.mismatch(store.read("a"), contents)).isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void list_continuesAcrossPages() throws IOException {
+        List<String> keys =
+                IntStream.range(10_000, 11_010).mapToObj(number -> "log/" + number).toList();
+        try (ObjectStore store = open("pages")) {
+            for (String key : keys) store.create(key, new byte[1]);
+
+            assertThat(store.list("log", "", 5_000)).map(ObjectStore.Entry::key).isEqualTo(keys);
+            assertThat(store.list("log", keys.get(1), 1_005))
+                    .map(ObjectStore.Entry::key)
+                    .isEqualTo(keys.subList(2, 1_007));
         }
     }
 

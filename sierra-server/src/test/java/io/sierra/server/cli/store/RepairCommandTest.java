@@ -2,8 +2,14 @@ package io.sierra.server.cli.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.CommandLineResult;
+import io.sierra.server.testing.RealServer;
+import io.sierra.server.testing.RespClient;
 import io.sierra.storage.EventStore;
+import io.sierra.storage.Features;
+import io.sierra.storage.MetaFile;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -58,6 +64,30 @@ final class RepairCommandTest {
                 .endsWith("nothing was changed\n");
         assertThat(Files.readAllBytes(small.firstSegment())).isEqualTo(damaged);
         assertThat(repairDirectories()).isEmpty();
+    }
+
+    @Test
+    void lostMetaFile_keepsATakeoverAfterTheBackup() throws IOException {
+        Path live = home.resolve("live");
+        try (RealServer server = RealServer.withSmallSegmentsIn(live);
+                RespClient client = new RespClient(server.address())) {
+            server.appendUnchecked(
+                    "$users",
+                    new PartitionKey(
+                            1, StreamId.of("$users").defaultPartitionKey().leastSignificantBits()),
+                    "A",
+                    "");
+            assertThat(CommandLineResult.onStore(home, "live", "backup", "other").exitCode())
+                    .isZero();
+            client.call("ACL", "SETUSER", "ann", "on");
+        }
+        MetaFile meta = EventStore.meta(live).orElseThrow();
+        Files.delete(live.resolve("meta.json"));
+
+        CommandLineResult.onStore(home, "live", "repair", "--from", "other", "--yes");
+
+        assertThat(meta.features()).contains(Features.TAKEOVERS);
+        assertThat(EventStore.meta(live)).contains(meta);
     }
 
     @Test

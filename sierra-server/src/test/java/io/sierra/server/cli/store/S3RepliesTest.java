@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.sierra.storage.backup.internal.ObjectStore;
+import io.sierra.storage.io.UnreachableException;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -14,10 +15,13 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -89,6 +93,41 @@ class S3RepliesTest {
         replies.add(new Reply(403, "", -1));
 
         assertThatThrownBy(() -> store.stat("a")).hasMessageContaining("check the credentials");
+    }
+
+    @Test
+    void archivedObjectAndFullBucket_areExplained() {
+        error(403, "InvalidObjectState");
+        assertThatThrownBy(() -> store.read("a")).hasMessageContaining("restore-object");
+        error(403, "QuotaExceeded");
+        assertThatThrownBy(() -> store.create("a", new byte[1]))
+                .hasMessageContaining("the bucket is full");
+    }
+
+    @Test
+    void unsortedListings_areRejected() {
+        page(object("shop/log/2") + object("shop/log/1"));
+        assertThatThrownBy(() -> store.list("log", "", 5)).hasMessageContaining("out of order");
+        assertThatThrownBy(() -> open("s3://shop--usw2-az1--x-s3/a"))
+                .hasMessageContaining("directory bucket");
+    }
+
+    @Test
+    void outage_isWaitedForAndReported_forMoreThanTenMinutes() {
+        AtomicLong nanos = new AtomicLong();
+        List<String> lines = new ArrayList<>();
+        OutageWait outages = OutageWait.patient(lines::add, nanos::get, nanos::addAndGet);
+
+        assertThatThrownBy(() ->
+                        outages.call(() -> {
+                            throw new UnreachableException("status 500");
+                        }))
+                .hasMessage("status 500");
+        assertThat(Duration.ofNanos(nanos.get()))
+                .isBetween(Duration.ofMinutes(10), Duration.ofMinutes(16));
+        assertThat(lines)
+                .startsWith("status 500; waiting up to 15 minutes for S3")
+                .hasSizeBetween(10, 16);
     }
 
     @Test

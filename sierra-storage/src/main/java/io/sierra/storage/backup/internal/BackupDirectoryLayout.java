@@ -10,6 +10,14 @@ public final class BackupDirectoryLayout {
     /** Directory with a subdirectory for each bucket. */
     public static final String SEGMENTS = "segments";
 
+    /** Marks a data directory whose restore has not finished. */
+    public static final String UNFINISHED_RESTORE = "unfinished-restore";
+
+    /**
+     * The file in a restored data directory that lists all skipped deletions, if there are many.
+     */
+    public static final String SKIPPED_DELETIONS = "skipped-deletions.txt";
+
     private static final String COPY_SUFFIX = ".evts";
 
     private BackupDirectoryLayout() {}

@@ -14,11 +14,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /**
@@ -90,20 +90,26 @@ public final class DirectoryObjectStore implements ObjectStore {
 
     @Override
     public List<Entry> list(String folder, String afterKey, int limit) throws IOException {
-        List<Entry> entries = new ArrayList<>();
-        if (!Files.notExists(root.resolve(folder))) collect(folder, afterKey, entries);
-        return entries.stream().sorted(Comparator.comparing(Entry::key)).limit(limit).toList();
+        NavigableMap<String, Entry> entries = new TreeMap<>();
+        if (!Files.notExists(root.resolve(folder))) collect(folder, afterKey, limit, entries);
+        return List.copyOf(entries.values());
     }
 
-    private void collect(String folder, String afterKey, List<Entry> entries) throws IOException {
+    /** Keeps only the first keys, because a log may have millions of files. */
+    private void collect(
+            String folder, String afterKey, int limit, NavigableMap<String, Entry> entries)
+            throws IOException {
         try (DirectoryStream<Path> children = Files.newDirectoryStream(root.resolve(folder))) {
             for (Path child : children) {
                 String key = (folder.isEmpty() ? "" : folder + "/") + child.getFileName();
-                if (key.equals("lost+found")) continue;
+                if (key.equals("lost+found")
+                        || (key.compareTo(afterKey) < 0 && !afterKey.startsWith(key))
+                        || (entries.size() == limit && entries.ceilingKey(key) == null)) continue;
                 if (Files.isDirectory(child)) {
-                    collect(key, afterKey, entries);
+                    collect(key, afterKey, limit, entries);
                 } else if (key.compareTo(afterKey) > 0) {
-                    stat(key).ifPresent(entries::add);
+                    stat(key).ifPresent(entry -> entries.put(key, entry));
+                    if (entries.size() > limit) entries.pollLastEntry();
                 }
             }
         }

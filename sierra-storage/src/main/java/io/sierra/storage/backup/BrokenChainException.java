@@ -1,0 +1,17 @@
+package io.sierra.storage.backup;
+
+import java.io.IOException;
+import java.time.Instant;
+
+/** Thrown if the deltas after a base end before the requested recovery point. */
+final class BrokenChainException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    /** The last recovery point that can be restored. */
+    final Instant reached;
+
+    BrokenChainException(String message, Instant reached) {
+        super(message);
+        this.reached = reached;
+    }
+}
