@@ -393,7 +393,7 @@ final class ContinuousBackupTest {
             if (isDeleted) {
                 bucket.delete(key);
             } else {
-                Objects.requireNonNull(bucket.contents.get(key))[70] ^= 1;
+                Objects.requireNonNull(bucket.contents.get(key))[69] ^= 1;
             }
         }
 

@@ -7,6 +7,7 @@ import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.MergeLanes;
 import io.sierra.storage.index.SegmentRange;
 import io.sierra.storage.index.WritePace;
+import io.sierra.storage.internal.HeapPlan;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.FrameCursor;
@@ -39,6 +40,9 @@ final class CatalogueMaintainer implements AutoCloseable {
 
     /** Maximum number of frames per file, because their rows are buffered on the heap. */
     private static final int MAX_FRAMES = 200_000;
+
+    /** The heap for each event of a file, including room for the rest of the process. */
+    private static final int HEAP_BYTES_PER_EVENT = 768;
 
     /** Maximum parts per segment, because corrupt frames would otherwise add parts forever. */
     private static final int MAX_PARTS = 100;
@@ -180,11 +184,12 @@ final class CatalogueMaintainer implements AutoCloseable {
         boolean fitsInOneFile = frames.length <= MAX_FRAMES || next.part() >= MAX_PARTS;
         if (waiting > 0 || frames.length > 0) {
             boolean isLate = waiting <= MAX_WAITING && frames.length > MAX_WAITING_FRAMES;
-            buildFile(
-                    next,
-                    /* isLast= */ waiting > 0 && fitsInOneFile,
-                    fitsInOneFile ? frames : Arrays.copyOf(frames, MAX_FRAMES),
-                    isLate ? WritePace.PROMPT : WritePace.STEADY);
+            fitsInOneFile &=
+                    buildFile(
+                            next,
+                            /* isLast= */ waiting > 0 && fitsInOneFile,
+                            fitsInOneFile ? frames : Arrays.copyOf(frames, MAX_FRAMES),
+                            isLate ? WritePace.PROMPT : WritePace.STEADY);
         }
         if (waiting <= 0 && fitsInOneFile) {
             caughtUpTo = indexed; // do not retry, or corrupt frames would be reread forever
@@ -196,16 +201,32 @@ final class CatalogueMaintainer implements AutoCloseable {
         return false;
     }
 
-    private void buildFile(
+    /** Returns false if the heap did not suffice for all frames. */
+    private boolean buildFile(
             CatalogueFileId.FilePosition place, boolean isLast, long[] frames, WritePace pace)
             throws IOException {
         int segment = place.segment();
-        CatalogueFileId id = idOf(new SegmentRange(segment, segment)).ofPart(place.part(), isLast);
-        if (id.isPart()) files.deletePartsFrom(place);
+        SegmentRowScanner scanner = new SegmentRowScanner(segment, buildTask::isClosed);
+        if (place.part() < MAX_PARTS)
+            scanner.limitTo(HeapPlan.CURRENT.heapBytes() / HEAP_BYTES_PER_EVENT);
         EventRowAggregator rows;
         try (FrameCursor cursor = reader.cursor()) {
-            rows = new SegmentRowScanner(segment, buildTask::isClosed).read(frames, cursor);
+            rows = scanner.read(frames, cursor);
         }
+        CatalogueFileId id =
+                idOf(new SegmentRange(segment, segment))
+                        .ofPart(place.part(), isLast && !scanner.isCutShort());
+        if (id.isPart()) files.deletePartsFrom(place);
+        writeRows(place, id, rows, pace);
+        return !scanner.isCutShort();
+    }
+
+    private void writeRows(
+            CatalogueFileId.FilePosition place,
+            CatalogueFileId id,
+            EventRowAggregator rows,
+            WritePace pace)
+            throws IOException {
         if (!index.mayHaveExpired()) {
             write(id, rows.cursor(), () -> pace);
             return;

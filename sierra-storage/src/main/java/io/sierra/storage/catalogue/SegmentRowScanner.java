@@ -21,10 +21,23 @@ final class SegmentRowScanner {
     private final BooleanSupplier cancelled;
 
     private final EventRowAggregator rows = new EventRowAggregator();
+    private long maxEvents = Long.MAX_VALUE;
+    private long events;
+    private boolean isCutShort;
 
     SegmentRowScanner(int segment, BooleanSupplier cancelled) {
         this.segment = segment;
         this.cancelled = cancelled;
+    }
+
+    /** Makes the scan stop after the frame that reaches a number of events. */
+    void limitTo(long eventCount) {
+        maxEvents = eventCount;
+    }
+
+    /** Returns true if the limit has left frames unread. */
+    boolean isCutShort() {
+        return isCutShort;
     }
 
     /**
@@ -92,6 +105,10 @@ final class SegmentRowScanner {
             throws IOException {
         cursor.setSequential(true, /* isBackwards= */ false);
         for (int i = 0; i < locations.length; i++) {
+            if (events >= maxEvents) {
+                isCutShort = true;
+                return;
+            }
             if ((i & CANCEL_CHECK_MASK) == 0 && cancelled.getAsBoolean()) {
                 throw new IOException("building the stream list was canceled");
             }
@@ -100,6 +117,7 @@ final class SegmentRowScanner {
                 if (frame == null) continue;
                 frame.rewindEvents();
                 visitor.accept(frame);
+                events += frame.kind().hasEvents() ? frame.eventCount() : 0;
             } catch (CorruptSegmentException e) {
                 LOG.warn("a corrupt frame is excluded from the stream list: {}", e.getMessage());
             }
