@@ -180,7 +180,9 @@ final class ImportValidator {
                             isStrict ? file.readLine() : CheckpointImporter.nextLineOrNull(file);
                     if (text == null) {
                         log.endPass("validated");
-                        file.requireMappedColumns();
+                        if (log.problems() == 0) { // an invalid line may have the column
+                            file.requireMappedColumns();
+                        }
                         return file.notes();
                     }
                     EventLine event = text.isBlank() ? null : keys.remap(file.parse(text));
