@@ -338,7 +338,10 @@ public final class LocalNode implements Node {
         ConsistentSnapshot cut = writers.cutOfAvailable();
         List<Long> ends = new ArrayList<>(cut.ends());
         for (int id = 0; id < ends.size(); id++) {
-            ends.set(id, failureOf(id) == null ? ends.get(id) : -1);
+            Failure failure = failureOf(id);
+if (failure != null) {
+ends.set(id, failure instanceof Failure.PartitionFailed ? -2L : -1L);
+}
         }
         if (ends.stream().allMatch(end -> end < 0)) {
             throw new IOException("no partition is available: check the server's log");

@@ -131,7 +131,7 @@ public interface Node extends AutoCloseable {
         return cut();
     }
 
-    /** Like {@link #consistentSnapshot}, but the end of an unavailable partition is -1. */
+    /** Like {@link #consistentSnapshot}, but the end of a partition is -1 if it is loading or has no leader, and -2 if it is offline. */
     @Internal
     default ConsistentSnapshot snapshotOfAvailable() throws IOException {
         return consistentSnapshot();

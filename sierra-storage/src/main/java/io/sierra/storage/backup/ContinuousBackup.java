@@ -54,6 +54,10 @@ public final class ContinuousBackup {
 
     private boolean mayTakeOver;
     private boolean hasSeenBackups;
+
+/** How far the local clock was ahead at the last delta, which must not make folds due. */
+private long clockErrorMillis;
+
     private long nextMaintenanceMillis;
     private long failingSinceMillis = Long.MAX_VALUE;
 
@@ -110,6 +114,9 @@ public final class ContinuousBackup {
                         return point;
                     }
                 } else if (isReloaded) {
+if (!target.exists()) {
+listener.warning("note: starting a new target in " + location + "; if you expected earlier backups there, check the mount");
+}
                     startChain(knownBases, store, history, source, listener);
                 }
             } catch (DivergedStoreException e) {
@@ -204,6 +211,7 @@ public final class ContinuousBackup {
                 long millis =
                         log.plausibleTime(
                                 copier.cutMillis(), previous.millis(), previous.number(), listener);
+clockErrorMillis = copier.cutMillis() - millis;
                 DeltaHeader delta =
                         writer.commit(
                                 DeltaHeader.Kind.EVENTS,
@@ -218,7 +226,7 @@ public final class ContinuousBackup {
             }
         }
         tail = new Tail(current.store, chain, heads, /* isCompared= */ true);
-        if (chain.needsCheckpoint(options.foldBytesOf(current.store), clock.millis())) {
+        if (chain.needsCheckpoint(options.foldBytesOf(current.store), clock.millis() - clockErrorMillis)) {
             writeCheckpoint(tail);
         }
         return new Point(Instant.ofEpochMilli(chain.last().millis()), heads.events());

@@ -118,7 +118,7 @@ public final class EventBackup {
             return null;
         }
 
-        /** Returns why a partition is unavailable. Its end in a cut is then too low, or -1. */
+        /** Returns why a partition is unavailable. An older server then reports an end that is too low. */
         @Internal
         default Optional<String> problemOf(int partitionId) throws IOException {
             return Optional.empty();
@@ -522,13 +522,13 @@ public final class EventBackup {
         if (previousEnd <= end || lagging.containsKey(partitionId)) {
             return;
         }
-        Optional<String> problem = source.problemOf(partitionId);
-        if (problem.isEmpty() && end >= 0) {
+        Optional<String> problem = end < 0 ? Optional.of(end == -1 ? "the partition is loading or has no leader" : "the partition is offline: see the server's log") : source.problemOf(partitionId);
+if (problem.isEmpty()) {
             throw target.divergedError(
                     "partition %d has %d events, but the last backup has %d"
                             .formatted(partitionId, end, previousEnd));
         }
-        onUnreadable(partitionId, problem.orElse("the partition has no leader, or is loading"));
+        onUnreadable(partitionId, problem.get());
     }
 
     /** Groups a partition's events into transactions and writes them to the sink. */

@@ -125,7 +125,7 @@ public final class FallbackRestore {
     }
 
     private static String explain(BrokenChainException e, Advice advice) {
-        return "%s\nto restore that last intact recovery point, run:\n  %s"
+        return "%s\nto restore that recovery point, run:\n  %s"
                 .formatted(e.getMessage(), advice.selecting("--to-time " + e.reached));
     }
 

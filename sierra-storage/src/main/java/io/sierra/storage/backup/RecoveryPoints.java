@@ -220,7 +220,7 @@ public final class RecoveryPoints {
         }
         StringBuilder text =
                 new StringBuilder(
-                        "%s\nthe events that were stored after %s are missing from a restore with --to-time %2$s"
+                        "%s\nthe events that were stored after %s are missing from the last intact recovery point"
                                 .formatted(problem, reached));
         for (int id = 0; id < base.store().partitionCount(); id++) {
             if (after.endOf(id) > before.endOf(id)) {

@@ -57,7 +57,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
      * A consistent snapshot position: the point in each partition up to which a backup reads.
      *
      * @param store the metadata of the store that is backed up
-     * @param ends the exclusive end sequence of each partition, or -1 if the partition is
+     * @param ends the exclusive end sequence of each partition, negative if the partition is
      *     unavailable
      * @param isOfOneInstant true if the ends form a point-in-time snapshot across partitions
      */
@@ -89,10 +89,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
         while (skipsUnavailable) {
             if (link.call(List.of("ECUT", "AVAILABLE"), StoredFractions.UNSUPPORTED)
                     instanceof RespValue.Dictionary reply) {
-                int unavailable = read(reply).ends().indexOf(-1L);
-                if (unavailable < 0
-                        || System.nanoTime() - connectedNanos > TIMEOUT.toNanos()
-                        || problemOf(unavailable).orElse("").contains(OFFLINE)) {
+                if (!read(reply).ends().contains(-1L) || System.nanoTime() - connectedNanos > TIMEOUT.toNanos()) {
                     return reply;
                 }
                 ReconnectingClient.pause(RETRY_MILLIS);
