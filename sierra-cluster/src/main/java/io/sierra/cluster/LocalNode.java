@@ -339,9 +339,9 @@ public final class LocalNode implements Node {
         List<Long> ends = new ArrayList<>(cut.ends());
         for (int id = 0; id < ends.size(); id++) {
             Failure failure = failureOf(id);
-if (failure != null) {
-ends.set(id, failure instanceof Failure.PartitionFailed ? -2L : -1L);
-}
+            if (failure != null) {
+                ends.set(id, failure instanceof Failure.PartitionFailed ? -2L : -1L);
+            }
         }
         if (ends.stream().allMatch(end -> end < 0)) {
             throw new IOException("no partition is available: check the server's log");

@@ -131,7 +131,10 @@ public interface Node extends AutoCloseable {
         return cut();
     }
 
-    /** Like {@link #consistentSnapshot}, but the end of a partition is -1 if it is loading or has no leader, and -2 if it is offline. */
+    /**
+     * Like {@link #consistentSnapshot}, but the end of a partition is -1 if it is loading or has no
+     * leader, and -2 if it is offline.
+     */
     @Internal
     default ConsistentSnapshot snapshotOfAvailable() throws IOException {
         return consistentSnapshot();

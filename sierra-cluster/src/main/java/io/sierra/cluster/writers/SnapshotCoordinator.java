@@ -249,7 +249,12 @@ final class SnapshotCoordinator {
         List<CompletableFuture<Long>> asked =
                 IntStream.range(0, partitionCount)
                         .mapToObj(latestEnd)
-                        .map(end -> skipsLeaderless ? end.exceptionally(_ -> -1L).completeOnTimeout(-1L, CONFIRM_SECONDS, TimeUnit.SECONDS) : end)
+                        .map(end ->
+                                skipsLeaderless
+                                        ? end.exceptionally(_ -> -1L)
+                                                .completeOnTimeout(
+                                                        -1L, CONFIRM_SECONDS, TimeUnit.SECONDS)
+                                        : end)
                         .toList();
         try {
             CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new)).get();

@@ -55,8 +55,8 @@ public final class ContinuousBackup {
     private boolean mayTakeOver;
     private boolean hasSeenBackups;
 
-/** How far the local clock was ahead at the last delta, which must not make folds due. */
-private long clockErrorMillis;
+    /** How far the local clock was ahead at the last delta, which must not make folds due. */
+    private long clockErrorMillis;
 
     private long nextMaintenanceMillis;
     private long failingSinceMillis = Long.MAX_VALUE;
@@ -114,9 +114,13 @@ private long clockErrorMillis;
                         return point;
                     }
                 } else if (isReloaded) {
-if (!target.exists()) {
-listener.warning("note: starting a new target in " + location + "; if you expected earlier backups there, check the mount");
-}
+                    if (!target.exists()) {
+                        listener.warning(
+                                "note: starting a new target in "
+                                        + location
+                                        + "; if you expected earlier backups there, check the"
+                                        + " mount");
+                    }
                     startChain(knownBases, store, history, source, listener);
                 }
             } catch (DivergedStoreException e) {
@@ -211,7 +215,7 @@ listener.warning("note: starting a new target in " + location + "; if you expect
                 long millis =
                         log.plausibleTime(
                                 copier.cutMillis(), previous.millis(), previous.number(), listener);
-clockErrorMillis = copier.cutMillis() - millis;
+                clockErrorMillis = copier.cutMillis() - millis;
                 DeltaHeader delta =
                         writer.commit(
                                 DeltaHeader.Kind.EVENTS,
@@ -226,7 +230,8 @@ clockErrorMillis = copier.cutMillis() - millis;
             }
         }
         tail = new Tail(current.store, chain, heads, /* isCompared= */ true);
-        if (chain.needsCheckpoint(options.foldBytesOf(current.store), clock.millis() - clockErrorMillis)) {
+        if (chain.needsCheckpoint(
+                options.foldBytesOf(current.store), clock.millis() - clockErrorMillis)) {
             writeCheckpoint(tail);
         }
         return new Point(Instant.ofEpochMilli(chain.last().millis()), heads.events());

@@ -118,7 +118,10 @@ public final class EventBackup {
             return null;
         }
 
-        /** Returns why a partition is unavailable. An older server then reports an end that is too low. */
+        /**
+         * Returns why a partition is unavailable. An older server then reports an end that is too
+         * low.
+         */
         @Internal
         default Optional<String> problemOf(int partitionId) throws IOException {
             return Optional.empty();
@@ -522,8 +525,14 @@ public final class EventBackup {
         if (previousEnd <= end || lagging.containsKey(partitionId)) {
             return;
         }
-        Optional<String> problem = end < 0 ? Optional.of(end == -1 ? "the partition is loading or has no leader" : "the partition is offline: see the server's log") : source.problemOf(partitionId);
-if (problem.isEmpty()) {
+        Optional<String> problem =
+                end < 0
+                        ? Optional.of(
+                                end == -1
+                                        ? "the partition is loading or has no leader"
+                                        : "the partition is offline: see the server's log")
+                        : source.problemOf(partitionId);
+        if (problem.isEmpty()) {
             throw target.divergedError(
                     "partition %d has %d events, but the last backup has %d"
                             .formatted(partitionId, end, previousEnd));

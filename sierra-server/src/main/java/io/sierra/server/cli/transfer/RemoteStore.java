@@ -89,7 +89,8 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
         while (skipsUnavailable) {
             if (link.call(List.of("ECUT", "AVAILABLE"), StoredFractions.UNSUPPORTED)
                     instanceof RespValue.Dictionary reply) {
-                if (!read(reply).ends().contains(-1L) || System.nanoTime() - connectedNanos > TIMEOUT.toNanos()) {
+                if (!read(reply).ends().contains(-1L)
+                        || System.nanoTime() - connectedNanos > TIMEOUT.toNanos()) {
                     return reply;
                 }
                 ReconnectingClient.pause(RETRY_MILLIS);
