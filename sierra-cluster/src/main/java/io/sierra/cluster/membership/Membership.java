@@ -2,6 +2,7 @@ package io.sierra.cluster.membership;
 
 import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.Hello.Layout;
+import io.sierra.cluster.membership.internal.ClusterIdentity;
 import io.sierra.cluster.membership.internal.LostDisks;
 import io.sierra.cluster.membership.internal.Topology;
 import io.sierra.cluster.partition.Member;
@@ -324,7 +325,7 @@ public final class Membership {
             return Fence.FOREIGN_DATA
                     + "belongs to no cluster: restart that node with an empty data directory";
         }
-        return isForeign(hello)
+        return cluster().isForeign(hello)
                 ? Fence.FOREIGN_DATA
                         + "belongs to cluster %s, but this node belongs to cluster %s"
                                 .formatted(other, cluster)
@@ -342,29 +343,12 @@ public final class Membership {
     /** Returns true if a node belongs to this cluster, so that its messages are accepted. */
     public boolean isMember(int node) {
         Peer peer = peers.get(node);
-        return peer != null
-                && peer.isCompatible
-                && isMember(new Member(node, peer.hello.incarnation()), peer.hello);
+        return peer != null && peer.isCompatible && cluster().accepts(node, peer.hello);
     }
 
-    /**
-     * Returns true if the process that has sent a handshake with the member's index is that member:
-     * the process has the member's disk, and that disk belongs to this cluster.
-     */
-    @Internal
-    public boolean isMember(Member member, Hello process) {
-        return identity.clusterId() != null
-                && identity.clusterId().equals(process.clusterId())
-                && member.incarnation() == process.incarnation()
-                && !lostDisks.members().contains(member);
-    }
-
-    /** Returns true if this node and another process belong to different clusters. */
-    @Internal
-    public boolean isForeign(Hello process) {
-        return identity.clusterId() != null
-                && process.clusterId() != null
-                && !identity.clusterId().equals(process.clusterId());
+    /** Returns the rule that identifies the members. Not public API. */
+    public ClusterIdentity cluster() {
+        return new ClusterIdentity(identity.clusterId(), lostDisks);
     }
 
     private void updateCompatibility() {

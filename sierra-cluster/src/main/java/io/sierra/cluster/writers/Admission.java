@@ -140,8 +140,7 @@ final class Admission {
 
     private QuorumTracker.Members membersWith(PeerProcess own) {
         return quorums.members(
-                Stream.concat(Stream.of(own), processes.members()).toList(),
-                membership.lostDisks());
+                Stream.concat(Stream.of(own), processes.members()).toList(), membership.cluster());
     }
 
     private void setFence(@Nullable Fence next) {

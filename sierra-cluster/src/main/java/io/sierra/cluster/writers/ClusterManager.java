@@ -131,6 +131,9 @@ final class ClusterManager {
     /** Tick until which all partition metadata is resent at short intervals. */
     private int metadataUntil;
 
+    /** Tick at which the protocol agreement was last sent. */
+    private int protocolSentAt = -1;
+
     private long metadataDueNanos;
 
     /** The partitions whose local replicas cannot store entries. */
@@ -225,7 +228,11 @@ final class ClusterManager {
                         transport,
                         runtime.clock().millis());
         this.processes =
-                new PeerProcesses(membership, components.quorums::votesOf, runtime.nanoClock());
+                new PeerProcesses(
+                        membership,
+                        components.quorums::votesOf,
+                        components.heartbeats,
+                        runtime.nanoClock());
         this.admission =
                 new Admission(
                         membership,
@@ -393,7 +400,7 @@ final class ClusterManager {
                         hello,
                         decoded,
                         TopologyAgreement.reportIn(hello, decoded));
-                link(node);
+                link(node, incarnation);
                 reconcileMembership();
             } catch (IOException e) {
                 LOG.warn("cannot decode the handshake of node {}: {}", node, e.toString());
@@ -404,7 +411,7 @@ final class ClusterManager {
     void onGone(int node, long incarnation) {
         thread.execute(() -> {
             processes.onGone(node, incarnation);
-            link(node);
+            link(node, /* renewed= */ 0);
         });
     }
 
@@ -437,6 +444,7 @@ final class ClusterManager {
             sendPeriodicMessages(now);
             ticks++;
             if (ticks % TICKS_PER_REVIEW == 0) {
+                handshakes.announceIfChanged();
                 known.review(now);
                 known.removed().save(device, nodes.clusterId());
                 if (admission.fence() == null
@@ -498,7 +506,7 @@ final class ClusterManager {
         boolean isSteady = !partitions.scanIfChanged(now);
         components.quorums.onTick(now);
         offline = offlinePartitions();
-        processes.contested().forEach(this::link);
+        processes.contested().forEach(node -> link(node, /* renewed= */ 0));
         reconcileMembership();
         targets.update();
         components.availability.onTick(now, nodes, isSteady);
@@ -540,14 +548,18 @@ final class ClusterManager {
         return new Wanted(nodes, options.copiesOn(nodes));
     }
 
-    /** Passes the process that now represents a node to the membership and the transport. */
-    private void link(int node) {
+    /**
+     * Passes the process that now represents a node to the membership and the transport.
+     *
+     * @param renewed the process whose handshake has changed; 0 if none
+     */
+    private void link(int node, long renewed) {
         PeerProcess before = processes.chosen(node);
         PeerProcess next = node == options.nodeIndex() ? null : processes.choose(node);
         if (before != null && (next == null || next.id() != before.id())) {
             handleGone(node, before.id());
         }
-        if (next != null && !next.equals(before)) {
+        if (next != null && (before == null || next.id() != before.id() || next.id() == renewed)) {
             transport.select(node, next.id());
             try {
                 handleHello(node, next.id(), topology.decode(node, next.handshake()));
@@ -601,7 +613,7 @@ final class ClusterManager {
     }
 
     private void updateAdmission() {
-        handshakes.announce(admission.update(handshakes.own(), offline));
+        handshakes.setReport(admission.update(handshakes.own(), offline));
     }
 
     private void onAdmissionChanged(int node, boolean isAdmitted) {
@@ -646,9 +658,7 @@ final class ClusterManager {
 
     /** Founds or joins the cluster when possible, and adopts what the nodes have agreed on. */
     private void reconcileMembership() {
-        // A fenced node may be the only remaining node, or a leftover that answered first.
-        boolean hasWaited = runtime.nanoTime() - startedAtNanos >= PeerProcesses.SETTLE_NANOS;
-        UUID joined = membership.clusterToJoin(node -> hasWaited || !processes.isFenced(node));
+        UUID joined = processes.clusterToJoin();
         if (joined != null) {
             changeIdentity(membership.identity().in(joined, /* founding= */ false));
         }
@@ -712,7 +722,8 @@ final class ClusterManager {
                                 : count)
                 .forEach(required::add);
         protocols.update(clusterId, live, required);
-        if (ticks < metadataUntil || ticks % TICKS_PER_METADATA == 0) {
+        if (ticks != protocolSentAt && (ticks < metadataUntil || ticks % TICKS_PER_METADATA == 0)) {
+            protocolSentAt = ticks;
             live.forEach((node, release) -> {
                 if (node != options.nodeIndex()
                         && release.protocol() >= ProtocolAgreement.FIRST_PROTOCOL) {

@@ -53,16 +53,27 @@ final class FencingRules {
                     > size;
         }
 
-        /** Returns true if this side serves instead of a side that has a majority of its nodes. */
-        boolean outranks(Side other) {
-            if (!hasQuorum() || !other.hasQuorum()) {
-                return hasQuorum() && !processes.stream().allMatch(PeerProcess::isFenced);
+        /** Returns true if this side serves instead of the local side. */
+        boolean outranks(Side local) {
+            boolean isAnyUnfenced = !processes.stream().allMatch(PeerProcess::isFenced);
+            if (!hasQuorum() || !local.hasQuorum()) {
+                return hasQuorum() && isAnyUnfenced;
             }
-            boolean isServing = isMajority(process -> !process.isFenced());
-            return hasMajority()
-                    && (isServing != other.isMajority(process -> !process.isFenced())
-                            ? isServing
-                            : startedAtMillis() <= other.startedAtMillis());
+            if (processes.stream().allMatch(process -> process.report() == null)) {
+                return false; // an older release does not say whether it has fenced itself
+            }
+            if (!hasMajority()) {
+                return isAnyUnfenced && !local.hasMajority() && isOlderThan(local);
+            }
+            return isServing() == local.isServing() ? isOlderThan(local) : isServing();
+        }
+
+        boolean isServing() {
+            return isMajority(process -> !process.isFenced());
+        }
+
+        boolean isOlderThan(Side other) {
+            return startedAtMillis() <= other.startedAtMillis();
         }
 
         long startedAtMillis() {
@@ -123,15 +134,11 @@ final class FencingRules {
                     || !(processes.isChosen(judge) || (report.hasQuorum() && !canCommit))) {
                 continue;
             }
-            List<Claim> claims =
-                    report.claims().stream().filter(claim -> claim.node() == own.node()).toList();
-            for (Claim member : claims) {
-                if (member.verdict() == Verdict.ACCEPTED
-                        && !member.isOf(own.node(), own.hello())
-                        && claims.stream().anyMatch(it -> it.isOf(own.node(), own.hello()))) {
+            for (Claim claim : report.claims()) {
+                if (claim.verdict() == Verdict.REJECTED && claim.isOf(own.node(), own.hello())) {
                     return new Fence(
                             "the process at %s is node %d of this cluster. Stop this process"
-                                    .formatted(member.address(), own.node()));
+                                    .formatted(claim.memberAddress(), own.node()));
                 }
             }
         }
@@ -171,11 +178,9 @@ final class FencingRules {
                         .filter(node -> node == own.node() || membership.isMember(node))
                         .count();
         if (2 * members > nodeCount) {
-            return others.values().stream()
-                    .filter(running -> new Side(running).outranks(side))
-                    .findFirst()
-                    .map(running -> fenceBy(running, "which is serving"))
-                    .orElse(null);
+            return others.values().stream().anyMatch(running -> new Side(running).outranks(side))
+                    ? fenceBy(foreign, "which takes precedence")
+                    : null;
         }
         boolean isContested = 2 * foreign.size() > nodeCount || !others.isEmpty();
         return isContested && (!side.hasQuorum() || !hadQuorum.isEmpty())
@@ -184,19 +189,23 @@ final class FencingRules {
     }
 
     private boolean isForeign(Hello hello) {
-        return membership.isForeign(hello);
+        return membership.cluster().isForeign(hello);
     }
 
-    private static Fence fenceBy(List<PeerProcess> running, String circumstance) {
-        return fenceBy(
-                new TreeSet<>(running.stream().map(PeerProcess::node).toList()), circumstance);
-    }
-
-    private static Fence fenceBy(Set<Integer> nodes, String circumstance) {
+    private Fence fenceBy(Set<Integer> nodes, String circumstance) {
+        List<String> addresses =
+                processes
+                        .all()
+                        .map(PeerProcess::hello)
+                        .filter(this::isForeign)
+                        .map(Hello::address)
+                        .toList();
         return new Fence(
-                ("nodes %s belong to another cluster, %s. Decide which cluster to keep, and stop"
-                                + " the nodes of the other one. To add such a node to the cluster"
-                                + " that you keep, start it with an empty data directory")
-                        .formatted(nodes, circumstance));
+                ("nodes %s belong to another cluster%s, %s. Decide which cluster to keep, and stop"
+                     + " the nodes of the other one. If this node then stays fenced, restart it")
+                        .formatted(
+                                nodes,
+                                addresses.isEmpty() ? "" : " and run at " + addresses,
+                                circumstance));
     }
 }

@@ -44,6 +44,7 @@ final class Handshakes {
 
     private @Nullable Hello announced;
     private NodeReport report = NodeReport.NONE;
+    private NodeReport sentReport = NodeReport.NONE;
 
     Handshakes(
             ClusterOptions options,
@@ -76,13 +77,23 @@ final class Handshakes {
     /** Sends the current state of this node to all other nodes. */
     void announce() {
         announced = hello();
+        sentReport = report;
         transport.announce(topology.encode(announced, report));
     }
 
-    /** Announces a report, unless the other nodes already have it. */
-    void announce(NodeReport current) {
-        if (!current.equals(report)) {
-            report = current;
+    /** Sets the report, and announces it at once if it can fence or release a process. */
+    void setReport(NodeReport current) {
+        report = current;
+        if (!current.fence().equals(sentReport.fence())
+                || current.hasQuorum() != sentReport.hasQuorum()
+                || !current.claims().equals(sentReport.claims())) {
+            announce();
+        }
+    }
+
+    /** Announces other changes of the report, which are frequent while a large cluster starts. */
+    void announceIfChanged() {
+        if (!report.equals(sentReport)) {
             announce();
         }
     }

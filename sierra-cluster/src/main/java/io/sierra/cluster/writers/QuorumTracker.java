@@ -3,6 +3,7 @@ package io.sierra.cluster.writers;
 import static io.sierra.cluster.replica.PartitionTable.NOBODY;
 
 import io.sierra.cluster.internal.Quorum;
+import io.sierra.cluster.membership.internal.ClusterIdentity;
 import io.sierra.cluster.membership.internal.LostDisks;
 import io.sierra.cluster.membership.internal.NodeReport;
 import io.sierra.cluster.partition.Member;
@@ -43,12 +44,13 @@ final class QuorumTracker {
      *
      * @param overdue the partitions whose leader has been unheard for the grace period
      */
-    record Members(Map<Integer, PeerProcess> byNode, LostDisks lost, BitSet overdue) {
-        static final Members NONE = new Members(Map.of(), LostDisks.NONE, new BitSet());
+    record Members(Map<Integer, PeerProcess> byNode, ClusterIdentity cluster, BitSet overdue) {
+        static final Members NONE =
+                new Members(Map.of(), new ClusterIdentity(null, LostDisks.NONE), new BitSet());
 
         boolean isRunning(Member voter) {
             PeerProcess process = byNode.get(voter.node());
-            return process != null && process.member().equals(voter);
+            return process != null && cluster.isMember(voter, process.hello());
         }
 
         boolean takesPart(int node) {
@@ -57,7 +59,7 @@ final class QuorumTracker {
         }
 
         boolean isReplaced(Member voter) {
-            return lost.members().contains(voter)
+            return cluster.lost().members().contains(voter)
                     || (byNode.containsKey(voter.node()) && !isRunning(voter));
         }
 
@@ -96,10 +98,10 @@ final class QuorumTracker {
         }
     }
 
-    Members members(List<PeerProcess> running, LostDisks lost) {
+    Members members(List<PeerProcess> running, ClusterIdentity cluster) {
         Map<Integer, PeerProcess> byNode = new HashMap<>();
         running.forEach(process -> byNode.put(process.node(), process));
-        return new Members(byNode, lost, overdue);
+        return new Members(byNode, cluster, overdue);
     }
 
     /** Returns the number of local replicas that list a voter. */

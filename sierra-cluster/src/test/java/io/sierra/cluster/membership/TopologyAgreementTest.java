@@ -144,7 +144,8 @@ final class TopologyAgreementTest {
 
         Device disk = nodes.getLast().device;
         Membership restarted = TestNode.start(5, "", CLUSTER, disk).membership;
-        assertThat(restarted.latestResize()).isEqualTo(new Resize(1, 5));
+        assertThat(restarted.latestResize().nodeCount()).isEqualTo(5);
+        assertThat(restarted.latestResize()).isGreaterThan(new Resize(1_000, 6));
         assertThat(restarted.topology().nodesAt(4)).containsExactly(0, 1, 3, 4);
         assertThat(restarted.topology().nodesAt(6)).containsExactly(0, 1, 2, 3, 4, 5);
         assertThat(restarted.protocol().fits(new Protocol(7, 1))).isFalse();

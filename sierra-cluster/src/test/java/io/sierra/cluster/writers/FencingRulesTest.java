@@ -11,6 +11,7 @@ import io.sierra.cluster.membership.internal.NodeReport;
 import io.sierra.cluster.partition.internal.Fence;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,9 @@ final class FencingRulesTest {
                     Resize.NONE,
                     new ClusterSize.Wanted(5, 3),
                     false);
-    private final PeerProcesses processes = new PeerProcesses(membership, _ -> 0, () -> 0);
+    private final PeerProcesses processes =
+            new PeerProcesses(
+                    membership, _ -> 0, new HeartbeatMonitor(8, _ -> {}, _ -> {}), () -> 0);
     private final FencingRules rules =
             new FencingRules(membership, processes, /* isRecovered= */ false);
     private long lastProcess;
@@ -44,7 +47,7 @@ final class FencingRulesTest {
                 membership.wanted(),
                 membership.size(),
                 Resize.NONE,
-                0,
+                /* startedAtMillis= */ cluster.equals(OWN) ? 2 : 1,
                 new Hello.Room(0, 0),
                 "",
                 "",
@@ -102,6 +105,27 @@ final class FencingRulesTest {
 
         meet(FOREIGN, report(false), 0, 1, 2);
         assertThat(fence(true)).isNotNull();
+    }
+
+    @Test
+    void twoClustersThatBothLackARunningMajority_onlyTheOlderOneServes() {
+        meet(OWN, report(true), 2, 3);
+        PeerProcess down = Objects.requireNonNull(processes.chosen(2));
+        processes.onGone(2, down.id());
+        assertThat(processes.choose(2)).isNull();
+        membership.onGone(2, down.id());
+
+        meet(FOREIGN, report(true), 0, 1);
+
+        assertThat(fence(true)).isNotNull();
+    }
+
+    @Test
+    void olderCluster_ofAnOlderRelease_doesNotStopAMajority() {
+        meet(OWN, report(true), 2, 3);
+        meet(FOREIGN, /* report= */ null, 0, 1, 5);
+
+        assertThat(fence(true)).isNull();
     }
 
     @Test

@@ -62,7 +62,7 @@ public final class MembershipSimulation {
             site.note("-- episode %d", kind);
             switch (kind) {
                 case 0, 1 -> returnReplacedMachine();
-                case 2 -> startEmptyDuplicates();
+                case 2 -> startDuplicates();
                 case 3 -> meet(foreign.isEmpty() ? formCluster(nodeCount, APART) : foreign);
                 default -> removeDuringSplit();
             }
@@ -119,8 +119,10 @@ public final class MembershipSimulation {
         old.start();
         if (isComplete) {
             passWithoutFence(3 * SECOND);
+            disturb(successor);
+        } else {
+            restartAnyExcept(successor);
         }
-        restartAnyExcept(successor);
         site.pass(SETTLE);
         boolean isOldBack = !isComplete && successor.node().isFenced();
         if (isOldBack) {
@@ -131,15 +133,33 @@ public final class MembershipSimulation {
         (isOldBack ? successor : old).kill();
     }
 
-    /** Empty machines start with the settings of running members, as a staging cluster would. */
-    private void startEmptyDuplicates() throws IOException {
+    /** Restarts a member that has a duplicate, or breaks its link to one other member. */
+    private void disturb(SimulatedMachine member) throws IOException {
+        SimulatedMachine other = site.anyOf(members);
+        if (other.equals(member) || isOneIn(2)) {
+            other.restart();
+        } else {
+            member.unreachable = other;
+            passWithoutFence(PeerProcesses.RESTART_NANOS + SETTLE);
+            member.unreachable = null;
+        }
+    }
+
+    /** Machines start with the settings of running members, and with empty or cloned disks. */
+    private void startDuplicates() throws IOException {
         List<SimulatedMachine> duplicates = new ArrayList<>();
         for (SimulatedMachine member : someOf(members, members.size())) {
             duplicates.add(site.add(member.index, member.nodeCount, MAIN));
+            if (isOneIn(3)) {
+                duplicates.getLast().swapDisk(member.snapshot());
+            }
             duplicates.getLast().start();
             passWithoutFence(site.random().nextLong(SECOND));
         }
         passWithoutFence(SETTLE);
+        requireExcluded(duplicates);
+        disturb(site.anyOf(members));
+        site.pass(SETTLE);
         requireExcluded(duplicates);
         requireServing();
         kill(duplicates);
@@ -187,7 +207,7 @@ public final class MembershipSimulation {
     }
 
     /** Each side of a network partition tries to remove nodes of the other side. */
-    private void removeDuringSplit() {
+    private void removeDuringSplit() throws IOException {
         List<SimulatedMachine> apart = someOf(members, members.size() / 2);
         apart.forEach(machine -> machine.network = APART);
         Map<Future<Boolean>, SimulatedMachine> removals = new LinkedHashMap<>();
@@ -202,6 +222,11 @@ public final class MembershipSimulation {
             } catch (IOException | IllegalArgumentException e) {
                 site.note("%s: %s", asked, e.toString());
             }
+        }
+        if (isOneIn(3)) {
+            SimulatedMachine asked = site.anyOf(apart);
+            site.note("%s confirms the size", asked);
+            asked.node().writers.resize(members.size());
         }
         site.pass(SETTLE);
         if (removals.isEmpty()) {

@@ -21,6 +21,9 @@ final class SimulatedMachine {
     /** Machines reach each other if they are in the same network. */
     int network;
 
+    /** A machine that cannot be reached even in the same network. */
+    @Nullable SimulatedMachine unreachable;
+
     private final SimulatedSite site;
     private MemoryDevice disk = new MemoryDevice();
     private @Nullable SimulatedClusterNode process;
@@ -78,6 +81,10 @@ final class SimulatedMachine {
         kill();
         site.pass(site.random().nextLong(SECOND / 5, 2 * SECOND));
         start();
+    }
+
+    MemoryDevice snapshot() {
+        return disk.copy();
     }
 
     /** Kills the process and exchanges the disk; returns the previous disk. */

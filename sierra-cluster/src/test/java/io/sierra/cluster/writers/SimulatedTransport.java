@@ -38,7 +38,7 @@ final class SimulatedTransport implements PeerTransport {
     SimulatedTransport(SimulatedSite site, SimulatedMachine machine, Runnable onInput) {
         this.site = site;
         this.machine = machine;
-        this.incarnation = site.time().now() + 1;
+        this.incarnation = site.time().now() + site.machines().indexOf(machine) + 1;
         this.onInput = onInput;
         this.failureTimeout = site.random().nextLong(SECOND / 2, 9 * SECOND / 2);
         this.latency = site.random().nextLong(MILLI / 10, 2 * MILLI);
@@ -54,7 +54,11 @@ final class SimulatedTransport implements PeerTransport {
     }
 
     private boolean reaches(SimulatedTransport peer) {
-        return !isClosed && !peer.isClosed && machine.network == peer.machine.network;
+        return !isClosed
+                && !peer.isClosed
+                && machine.network == peer.machine.network
+                && !machine.equals(peer.machine.unreachable)
+                && !peer.machine.equals(machine.unreachable);
     }
 
     /** Opens and closes links. Must be called every 100 ms. */

@@ -30,13 +30,14 @@ public record NodeReport(
      * The sender's opinion of one of several processes that have the same index.
      *
      * @param disk identifies the process, together with {@code startedAtMillis}
+     * @param memberAddress the address of the process that the sender has chosen last
      * @param votes the number of the sender's replicas that list the disk as a voter
      */
     public record Claim(
             @JsonProperty("node") int node,
             @JsonProperty("disk") long disk,
             @JsonProperty("started_at_millis") long startedAtMillis,
-            @JsonProperty("address") String address,
+            @JsonProperty("member_address") String memberAddress,
             @JsonProperty("votes") int votes,
             @JsonProperty("verdict") Verdict verdict) {
 

@@ -33,8 +33,11 @@ public record Topology(
     /** First protocol version in which nodes exchange zones and topologies. */
     public static final int FIRST_PROTOCOL = 8;
 
-    /** The bit of {@code number} that marks a pending removal. 0.5.0 cannot store a new field. */
-    private static final long PENDING = 1L << 32;
+    /**
+     * The upper half of a resize number counts the phases of removals, and is odd while a removal
+     * is pending. Each phase thus outranks all requests that were made without knowledge of it.
+     */
+    private static final int PHASE_SHIFT = 32;
 
     /** Total order, in which a removal wins over a concurrent change of zones. */
     private static final Comparator<Topology> ORDER =
@@ -96,12 +99,17 @@ public record Topology(
 
     /** Returns true if the last step is a removal that a majority has yet to adopt. */
     boolean awaitsMajority() {
-        return (number & PENDING) != 0;
+        return (resizeNumber >>> PHASE_SHIFT) % 2 == 1;
     }
 
-    /** Inverts {@link #awaitsMajority}. The result outranks this topology and its rivals. */
-    Topology withNextPhase() {
-        return new Topology(number + PENDING, resizeNumber, steps);
+    /** Returns the resize number for a pending removal that follows a request. */
+    static long removalAfter(long resizeNumber) {
+        return (((resizeNumber >>> PHASE_SHIFT) + 1) | 1) << PHASE_SHIFT;
+    }
+
+    /** Returns this topology after a majority has adopted its pending removal. */
+    Topology confirmed() {
+        return new Topology(number + 1, ((resizeNumber >>> PHASE_SHIFT) + 1) << PHASE_SHIFT, steps);
     }
 
     public boolean exists() {

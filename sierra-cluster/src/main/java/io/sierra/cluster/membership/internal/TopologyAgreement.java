@@ -152,15 +152,11 @@ public final class TopologyAgreement {
             latest = isZoneMissing ? current : after(wanted, membership.resize().number());
         }
         if (latest.equals(current) && current.awaitsMajority() && isAdoptedByLiveNodes()) {
-            // Outranks a concurrent removal that a minority has stored.
-            latest = current.withNextPhase();
+            // Outranks a concurrent removal or resize that a minority has stored.
+            latest = current.confirmed();
         }
         if (latest.equals(current) && !removals.isEmpty() && isAdoptedByLiveNodes()) {
-            boolean isLatest =
-                    membership.resize().number() == current.resizeNumber()
-                            && membership.resize().nodeCount() == currentStep().zones().size();
-            removals.forEach(
-                    (node, outcome) -> outcome.complete(isLatest && current.excludes(node)));
+            removals.forEach((node, outcome) -> outcome.complete(current.excludes(node)));
             removals.clear();
         }
         if (latest.equals(current)) {
@@ -186,18 +182,13 @@ public final class TopologyAgreement {
                 && announcements.keySet().stream().filter(this::isLive).allMatch(this::hasAdopted);
     }
 
-    /** Returns true if a node is live, and has this node's topology and resize request. */
+    /** Returns true if a node is live, and has this node's topology. */
     private boolean hasAdopted(int node) {
-        Hello hello = membership.helloOf(node);
         Announcement announced = announcements.get(node);
-        if (isSelf(node)) {
-            return membership.resize().equals(membership.latestResize());
-        }
-        return isLive(node)
-                && hello != null
-                && announced != null
-                && hello.resize().equals(membership.resize())
-                && announced.topology.equals(membership.topology());
+        return isSelf(node)
+                || (isLive(node)
+                        && announced != null
+                        && announced.topology.equals(membership.topology()));
     }
 
     /** Returns true if all target nodes are up, want the same size and have the same topology. */
@@ -343,11 +334,9 @@ public final class TopologyAgreement {
                                 + " node that is down, and repeat the command");
             }
         }
-        Topology next =
-                append(
-                        new Step(Math.min(current.replicationFactor(), zones.size()), zones),
-                        membership.latestResize().number() + 1);
-        return next.withNextPhase();
+        return append(
+                new Step(Math.min(current.replicationFactor(), zones.size()), zones),
+                Topology.removalAfter(membership.latestResize().number()));
     }
 
     /** A resize waits for all nodes, so a node that is down can only be replaced. */
@@ -377,7 +366,7 @@ public final class TopologyAgreement {
 
     /**
      * Completes once all live nodes, which must be a majority, have the same topology. The result
-     * is false if a concurrent change has replaced or followed the removal.
+     * is false if a concurrent change has replaced the removal.
      */
     public Future<Boolean> outcomeOfRemoval(int node) {
         return removals.computeIfAbsent(node, _ -> new CompletableFuture<>());
