@@ -1,5 +1,7 @@
 package io.sierra.server.groups;
 
+import io.sierra.protocol.id.OwnEvents;
+import io.sierra.protocol.id.StreamId;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -109,6 +111,26 @@ final class GroupStreamParkingTest {
 
         assertThat(GroupText.read(text)).isEqualTo(group);
         assertThat(GroupText.read(unknown).partitionsOf(MEMBER.id())).containsEntry(0, 4L);
+    }
+
+    @Test
+    void streamParkedInTheFirstEpoch_isStoredWithAnEpochThatOlderServersHonor() throws IOException {
+        SetAside aside = SetAside.NOTHING.with(new Unacknowledged.Event(0, 4, "a", 0), 1);
+        group = group.withShares(List.of(new Group.Share(5, MEMBER.id(), aside)));
+
+        byte[] text = GroupText.write(group);
+
+        assertThat(new String(text, UTF_8)).doesNotContain("\"round\":0");
+        assertThat(GroupText.read(text)).isEqualTo(group);
+    }
+
+    @Test
+    void stateWithOptions_canBeImported() {
+        byte[] state = GroupText.write(group, GroupOptions.DEFAULT.withBackoff(5, /* isNewGroup= */ false));
+        StreamId stream = Groups.streamOf("g");
+
+        assertThat(OwnEvents.problemWith(stream, stream.defaultPartitionKey(), OwnEvents.GROUP_CHANGED.getBytes(UTF_8),
+                state, OwnEvents.BY_IMPORT.getBytes(UTF_8), /* isCopy= */ false)).isNull();
     }
 
     @Test

@@ -20,7 +20,7 @@ export class DeadlinesView {
     #problem = element('div', {});
     #count = element('p', {class: 'said', role: 'status'});
     #none = emptiness('No pending deadlines', element('p', {}, 'Applications set deadlines with ELATER.'));
-    #table = new Table('Pending deadlines', ['Stream', 'Due', 'Event', 'Payload']);
+    #table = new Table('Pending deadlines', ['Stream', 'Due', 'Event', 'Payload'], {stacks: true});
     #next = element('a', {class: 'next', hidden: true}, 'Next page');
 
     constructor(session) {

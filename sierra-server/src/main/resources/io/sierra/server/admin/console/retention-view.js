@@ -21,7 +21,7 @@ export class RetentionView {
     #untrimmed = element('p', {class: 'warning untrimmed', hidden: true});
     #paused = element('p', {class: 'warning paused', hidden: true});
     #none = emptiness('No retention policies', element('p', {}, 'Events are kept until you trim their stream.'));
-    #rules = new Table('Retention policies', ['Streams', 'Keep', ['Expired events'], 'Oldest event', 'Action']);
+    #rules = new Table('Retention policies', ['Streams', 'Keep', ['Expired events'], 'Oldest event', 'Action'], {stacks: true});
     #pattern = nameInput({name: 'pattern', required: true, placeholder: 'telemetry-*'});
     #kind = choice({name: 'keep', change: () => this.#showKind()}, KINDS, 'days');
     #count = element('input', {name: 'count', type: 'number', min: '1', step: '1', required: true});

@@ -58,7 +58,7 @@ export class Upkeep {
             this.#eraseDelayMillis = Number(fields.get('erase_delay_ms'));
             await this.#archive.show(async () => archiveLines(fields));
             await this.#compression.show(async () => compressionLines(fields));
-            return backupLines(fields);
+            return backupLines(fields, Boolean(this.#onReplies));
         });
         const replies = {eraseDelayMillis: this.#eraseDelayMillis};
         await this.#groups.show(async () => {
@@ -127,12 +127,13 @@ function since(millis) {
 }
 
 /** In a cluster only the node that a backup was made of hears of it. */
-function backupLines(fields) {
+function backupLines(fields, isProblemListed) {
     const millis = 1000 * Number(fields.get('last_backup_time'));
     const isCluster = fields.has('cluster_this_node');
     const others = isCluster && 'Backups of other nodes are not shown.';
     return [millis > 0 ? line(`${since(millis)} ago`, Date.now() - millis > OLD_BACKUP_MILLIS, time(millis), others)
-        : line(isCluster ? 'None recorded on this node' : 'None recorded', !isCluster, others)];
+        : isProblemListed && !isCluster ? line('Run sierradb backup to create one', false)
+            : line(isCluster ? 'None recorded on this node' : 'None recorded', !isCluster, others)];
 }
 
 /** Each node has its own; there are no lines without one. */
@@ -191,7 +192,7 @@ function groupLines(ofPartitions, ofStreams, showsTroubles) {
         .slice(0, MOST_GROUPS)
         .map(({group, lag, detail, troubles}) => line(
             [element('a', {href: address('consumers', null, {group: text(group)})}, text(group)), `: ${counted(lag, 'event')} behind`],
-            troubles.length > 0, detail, ...showsTroubles ? troubles : []));
+            showsTroubles && troubles.length > 0, detail, ...showsTroubles ? troubles : []));
     if (groups.length > MOST_GROUPS) {
         shown.push(element('li', {}, element('a', {href: '#/consumers'}, `and ${count(groups.length - MOST_GROUPS)} more`)));
     }
