@@ -9,7 +9,6 @@ delivers unacknowledged events again.
 
 import json
 import sys
-from itertools import chain
 from typing import Any
 
 import redis  # type: ignore[import-not-found, unused-ignore]
@@ -21,19 +20,19 @@ def handle(event: dict[str, Any]) -> None:
 
 def work(client: Any, name: str) -> None:
     token = ""
-    rejected: dict[tuple[int, str], list[Any]] = {}
+    rejections: list[Any] = []
     while True:
-        ack = ["ACK", token, *chain(*rejected.values())]
-        options = ("COUNT", 100, "BLOCK", 1000, "FORMAT", "JSON")
-        page = json.loads(client.execute_command("EFEED", "GROUP", "billing", name, *ack, *options))
-        token, rejected = page["token"], {}
+        options = ("ACK", token, "COUNT", 100, "BLOCK", 1000, "FORMAT", "JSON")
+        page = json.loads(client.execute_command("EFEED", "GROUP", "billing", name, *options, *rejections))
+        token, rejections, failed = page["token"], [], set()
         for event in page["events"]:
             stream = event["partition_id"], event["stream_id"]
-            if stream not in rejected:  # the rest of a rejected stream waits
+            if stream not in failed:  # the rest of a rejected stream waits
                 try:
                     handle(event)
                 except Exception as error:
-                    rejected[stream] = ["REJECT", stream[0], event["partition_sequence"], repr(error)]
+                    failed.add(stream)
+                    rejections += ["REJECT", event["partition_id"], event["partition_sequence"], repr(error)]
 
 
 if __name__ == "__main__":

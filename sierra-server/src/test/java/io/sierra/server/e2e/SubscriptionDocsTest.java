@@ -242,6 +242,7 @@ class SubscriptionDocsTest {
                 String command =
                         poll.group(2)
                                 .replace("*options", String.valueOf(poll.group(1)))
+                                .replace(", *rejections", "")
                                 .replace(", ", " ")
                                 .replace(" token", " \"\"")
                                 .replace(" name ", " worker-1 ");

@@ -1,13 +1,13 @@
 package io.sierra.server.groups;
 
-import io.sierra.protocol.id.OwnEvents;
-import io.sierra.protocol.id.StreamId;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.membership.Capability;
+import io.sierra.protocol.id.OwnEvents;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.internal.Receipt;
@@ -126,11 +126,20 @@ final class GroupStreamParkingTest {
 
     @Test
     void stateWithOptions_canBeImported() {
-        byte[] state = GroupText.write(group, GroupOptions.DEFAULT.withBackoff(5, /* isNewGroup= */ false));
+        byte[] state =
+                GroupText.write(
+                        group, GroupOptions.DEFAULT.withBackoff(5, /* isNewGroup= */ false));
         StreamId stream = Groups.streamOf("g");
 
-        assertThat(OwnEvents.problemWith(stream, stream.defaultPartitionKey(), OwnEvents.GROUP_CHANGED.getBytes(UTF_8),
-                state, OwnEvents.BY_IMPORT.getBytes(UTF_8), /* isCopy= */ false)).isNull();
+        assertThat(
+                        OwnEvents.problemWith(
+                                stream,
+                                stream.defaultPartitionKey(),
+                                OwnEvents.GROUP_CHANGED.getBytes(UTF_8),
+                                state,
+                                OwnEvents.BY_IMPORT.getBytes(UTF_8),
+                                /* isCopy= */ false))
+                .isNull();
     }
 
     @Test

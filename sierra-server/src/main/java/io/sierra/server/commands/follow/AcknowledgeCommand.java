@@ -5,10 +5,11 @@ import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.internal.GroupRequests;
-import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
+import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.internal.Rejection;
 import io.sierra.server.resp.Arguments;
+import java.io.IOException;
 import java.util.UUID;
 
 /**
@@ -48,9 +49,9 @@ public final class AcknowledgeCommand implements ServerCommand {
                     try {
                         long lastSkipped = member.reject(cursor, rejection);
                         return () -> client.connection().reply().integer(lastSkipped);
-                    } catch (RefusedException e) {
+                    } catch (GroupException | IOException | RuntimeException e) {
                         return () -> {
-                            throw e;
+                            throw GroupRequests.refusal(e);
                         };
                     }
                 });

@@ -10,7 +10,6 @@ import io.sierra.cluster.subscription.Subscriptions;
 import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.Words;
-import io.sierra.server.commands.internal.GroupRequests;
 import io.sierra.server.commands.internal.InFlightTracker;
 import io.sierra.server.commands.internal.InFlightTracker.AssignmentChange;
 import io.sierra.server.commands.internal.InFlightTracker.GroupInstruction;
@@ -136,7 +135,7 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
      * Rejects the event at a cursor, and acknowledges the earlier events. Returns the last cursor
      * at which the client must skip the events of that stream. Blocks.
      */
-    long reject(long cursor, Rejection rejection) {
+    long reject(long cursor, Rejection rejection) throws GroupException, IOException {
         InFlightTracker.SentEvent event;
         try {
             event = tracker.acknowledgeBefore(cursor);
@@ -153,10 +152,9 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
                         event.round());
             }
         } catch (GroupException | IOException | RuntimeException e) {
-            RefusedException refusal = GroupRequests.refusal(e);
             ignoresAcknowledgements = true;
-            endWith(refusal.text());
-            throw refusal;
+            endWith("TRYAGAIN the server could not store a rejection: subscribe again");
+            throw e;
         }
         CompletableFuture<Long> last = new CompletableFuture<>();
         subscription.execute(() -> { // after the new assignment, and between two events
