@@ -6,14 +6,15 @@ public enum Quorum {
     PRESENT(""),
     UNKNOWN(
             "no running node has reported a replica. Start the nodes that are down. If all nodes"
-                    + " are up, run `sierradb cluster recover-partitions`"),
+                    + " are up, run `sierradb cluster recover-partitions` on a surviving node"),
     UNAVAILABLE(
             "too many replicas are down or cannot be written. Start the nodes that are down, and"
                     + " repair full or failed disks. If disks are permanently lost, start their"
                     + " nodes with empty data directories"),
     LOST(
-            "too many replicas were on disks that have been replaced. Restart those nodes with"
-                    + " their old disks, or run `sierradb cluster recover-partitions`");
+            "too many replicas were on disks that have been replaced. Restart the replaced nodes"
+                    + " with their old disks. If those disks are lost, run `sierradb cluster"
+                    + " recover-partitions` on a surviving node");
 
     private final String advice;
 

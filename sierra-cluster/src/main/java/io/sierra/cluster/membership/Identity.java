@@ -51,8 +51,11 @@ public record Identity(
                 device,
                 PATH,
                 Identity.class,
-                "is corrupt, so this node cannot join the cluster: delete the data directory and"
-                        + " restart the node to replicate the data from the other nodes");
+                "is corrupt, so this node cannot join the cluster. Keep the data directory, which"
+                    + " may have the last copy of some events. If other nodes have their data,"
+                    + " restart this node with an empty data directory, and check `sierradb cluster"
+                    + " status`. If no other node has survived, delete only this file, and this"
+                    + " node will found a new cluster");
     }
 
     /** Persists the identity, which must happen before it is announced to other nodes. */

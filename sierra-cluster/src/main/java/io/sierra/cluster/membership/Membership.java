@@ -318,17 +318,18 @@ public final class Membership {
         UUID other = hello.clusterId();
         if (lostDisks.contains(node, hello.incarnation())) {
             return Fence.FOREIGN_DATA
-                    + "was declared lost by a recovery: restart that node with an empty data"
-                    + " directory";
+                    + "was declared lost by a recovery: move the data away, and restart that node"
+                    + " with an empty data directory";
         }
         if (cluster != null && other == null && !hello.isEmpty()) {
             return Fence.FOREIGN_DATA
-                    + "belongs to no cluster: restart that node with an empty data directory";
+                    + "belongs to no cluster: move the data away, and restart that node with an"
+                    + " empty data directory";
         }
         return cluster().isForeign(hello)
                 ? Fence.FOREIGN_DATA
-                        + "belongs to cluster %s, but this node belongs to cluster %s"
-                                .formatted(other, cluster)
+                        + "belongs to cluster %s, but this node belongs to cluster %s. %s"
+                                .formatted(other, cluster, Fence.CHOOSE_CLUSTER)
                 : null;
     }
 

@@ -104,9 +104,9 @@ final class FencingRules {
                 && !isRecovered) {
             return new Fence(
                     "this node has data that belongs to no cluster, and only node 0 founds a"
-                        + " cluster from existing data. Restart this node with an empty data"
-                        + " directory. To found the cluster from this node instead, stop it and run"
-                        + " `sierradb cluster recover`");
+                        + " cluster from existing data. Move the data away, and restart this node"
+                        + " with an empty data directory. To found the cluster from this node"
+                        + " instead, stop it and run `sierradb cluster recover`");
         }
         if (self.clusterId() == null) {
             return null;
@@ -117,8 +117,8 @@ final class FencingRules {
         }
         if (membership.lostDisks().contains(self.nodeIndex(), self.incarnation())) {
             return new Fence(
-                    "a recovery has declared the disk of this node lost. Restart this node with an"
-                            + " empty data directory");
+                    "a recovery has declared the disk of this node lost. Move the data away, and"
+                            + " restart this node with an empty data directory");
         }
         return ofForeignNodes(own);
     }
@@ -201,11 +201,11 @@ final class FencingRules {
                         .map(Hello::address)
                         .toList();
         return new Fence(
-                ("nodes %s belong to another cluster%s, %s. Decide which cluster to keep, and stop"
-                     + " the nodes of the other one. If this node then stays fenced, restart it")
+                "nodes %s belong to another cluster%s, %s. %s. If you keep this node and it stays fenced, restart it"
                         .formatted(
                                 nodes,
                                 addresses.isEmpty() ? "" : " and run at " + addresses,
-                                circumstance));
+                                circumstance,
+                                Fence.CHOOSE_CLUSTER));
     }
 }

@@ -203,7 +203,7 @@ final class PartitionRecovery {
         for (ClusterStatus.Member node : manager.nodes().members()) {
             if (node.takesPart() && lostNodes.contains(node.index())) {
                 throw new IOException(
-                        "node %d is running and cannot be declared lost; a replaced disk is detected automatically"
+                        "node %d is running and cannot be declared lost: omit it from --lost, because a replaced disk is detected automatically"
                                 .formatted(node.index()));
             }
         }

@@ -58,6 +58,11 @@ final class QuorumTracker {
             return process != null && !process.isFenced();
         }
 
+        boolean isFull(int node) {
+            PeerProcess process = byNode.get(node);
+            return process != null && process.hello().room().isFull();
+        }
+
         boolean isReplaced(Member voter) {
             return cluster.lost().members().contains(voter)
                     || (byNode.containsKey(voter.node()) && !isRunning(voter));
@@ -148,7 +153,9 @@ final class QuorumTracker {
         List<Member> voters = known.viewOf(id).voters();
         if (hearsLeader(id, members)) {
             // The leader may reach voters that this node does not.
-            return isMajority(voters, voter -> !members.isOffline(voter.node(), id))
+            // A majority of full disks makes it reject appends even to buckets with space left.
+            return (isMajority(voters, voter -> !members.isOffline(voter.node(), id))
+                                    && isMajority(voters, voter -> !members.isFull(voter.node())))
                             || voters.isEmpty()
                     ? Quorum.PRESENT
                     : Quorum.UNAVAILABLE;

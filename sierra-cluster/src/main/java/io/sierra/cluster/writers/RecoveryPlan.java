@@ -44,7 +44,7 @@ record RecoveryPlan(RecoveryOutcome outcome, @Nullable ForcedVoters forced) {
             if (copy.log == null) {
                 return blocked(
                         partitionId,
-                        "the log on node %d is loading, corrupt or diverged: wait, repair the node, or stop it and declare it lost"
+                        "the log on node %d is loading, corrupt or diverged: wait, repair the node, or stop it and list it in --lost"
                                 .formatted(copy.node));
             }
         }
@@ -77,7 +77,7 @@ record RecoveryPlan(RecoveryOutcome outcome, @Nullable ForcedVoters forced) {
     }
 
     static String undeclared(int node) {
-        return "node %d is down or rejected: start the node, or declare it lost if its disk is permanently lost"
+        return "node %d is down or rejected: start the node, or list it in --lost if its disk is permanently lost"
                 .formatted(node);
     }
 

@@ -124,9 +124,15 @@ public record ClusterHealth(ClusterStatus status) {
                 .toList();
     }
 
-    /** Returns the live nodes outside the agreed cluster that no longer hold any partition. */
+    /** Returns the live nodes that hold no partition, and that no pending resize adds. */
     public List<Member> unused() {
-        List<Integer> assigned = ClusterNodes.assigned(status);
+        int largest =
+                ClusterNodes.assigned(status).stream()
+                        .map(node -> ClusterNodes.get(status, node))
+                        .filter(Member::takesPart)
+                        .mapToInt(Member::wantedNodes)
+                        .reduce(status.nodeCount(), Math::max);
+        List<Integer> assigned = ClusterNodes.afterResize(status, largest);
         Set<Integer> used =
                 status.partitions().stream()
                         .flatMap(partition ->

@@ -141,6 +141,10 @@ public record NextRestart(Answer answer, String reason) {
 
     /** Returns the result if one node's status is enough to determine it, or else null. */
     private static @Nullable NextRestart decideLocally(ClusterStatus firstReport) {
+        if (ClusterNodes.isFenced(firstReport)) {
+            return new NextRestart(
+                    Answer.WAIT, "node %d is fenced".formatted(firstReport.nodeIndex()));
+        }
         if (!firstReport.waitsFor().isEmpty()) {
             return new NextRestart(Answer.WAIT, "the cluster has not formed yet");
         }

@@ -9,6 +9,7 @@ import io.sierra.server.access.AccessOptions;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.TestPorts;
 import io.sierra.storage.deadline.internal.DeadlineOptions;
+import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.ConcurrentCloser;
 import java.io.IOException;
@@ -18,8 +19,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +52,12 @@ public final class RealCluster implements AutoCloseable {
     /** The client address that each node advertises, by node index. */
     public IntFunction<String> advertised = _ -> "";
 
+    /** The client port of each node; 0 for any free port. */
+    public IntUnaryOperator clientPort = _ -> 0;
+
+    /** Wraps the disk of each node that starts from now on, given the node's index. */
+    public BiFunction<Integer, Device, Device> disk = (_, device) -> device;
+
     private record Running(LocalNode node, SierraServer server) {}
 
     /** Prepares {@code count} nodes under {@code directory}, without starting them. */
@@ -73,13 +82,22 @@ public final class RealCluster implements AutoCloseable {
 
     /** Starts a node on its existing data. */
     public void start(int index) throws IOException {
+        start(index, index, running.length);
+    }
+
+    /**
+     * Starts a process with the directory and the addresses of {@code index}, but with the given
+     * {@code node.index} and {@code node.count}. The other methods find the process by {@code
+     * index}.
+     */
+    public void start(int index, int nodeIndex, int nodeCount) throws IOException {
         StoreOptions store =
                 StoreOptions.defaults().withPartitioning(8, 2).withSegmentSizeBytes(1 << 20);
         String[] address = addresses.get(index).split(":", -1);
         ClusterOptions cluster =
                 new ClusterOptions(
-                        index,
-                        running.length,
+                        nodeIndex,
+                        nodeCount,
                         replicas,
                         new InetSocketAddress(address[0], Integer.parseInt(address[1])),
                         addresses,
@@ -92,10 +110,12 @@ public final class RealCluster implements AutoCloseable {
         LocalNode node =
                 LocalNode.open(
                         NodeOptions.in(data(index)).withStore(store).withCluster(cluster),
-                        FileDevice.open(data(index)),
+                        disk.apply(index, FileDevice.open(data(index))),
                         clocks.get(index),
                         deadlines.apply(index));
         TestServer.Settings settings = new TestServer.Settings();
+        settings.address =
+                new InetSocketAddress(settings.address.getAddress(), clientPort.applyAsInt(index));
         settings.maxConnections = 1_000;
         settings.memberTimeoutMillis = memberTimeoutMillis;
         settings.access = access.apply(index);
@@ -153,6 +173,11 @@ public final class RealCluster implements AutoCloseable {
     /** Returns a node, which must be running. */
     public LocalNode node(int index) {
         return get(index).node();
+    }
+
+    /** Returns the server of a node, which must be running. */
+    public SierraServer server(int index) {
+        return get(index).server();
     }
 
     /** Stops a node and keeps its data. */

@@ -312,7 +312,7 @@ public final class TopologyAgreement {
             if (isAffected && !(isMajority(holders, this::isLive) && hasLeader.test(id))) {
                 throw new IOException(
                         refusal
-                                + "partition %d has no leader with a quorum, so the removal could lose events. Start the nodes that are down, or see `sierradb cluster recover-partitions`"
+                                + "partition %d has no leader with a quorum, so the removal could lose events. Start any node that is down, and repeat the command. If disks are permanently lost, first run `sierradb cluster recover-partitions`"
                                         .formatted(id));
             }
         }
@@ -348,10 +348,17 @@ public final class TopologyAgreement {
                         .filter(it -> !currentStep().zones().containsKey(it))
                         .findFirst()
                         .orElseThrow();
-        return isLive(node)
-                ? "First start an empty node with --node-index %d --node-count %d, and run `sierradb cluster resize %d`"
-                        .formatted(added, nodes.getLast() + 1, count)
-                : "To replace the node, start an empty node with --node-index %d".formatted(node);
+        String emptyNode = "start an empty node with --node-index %d --node-count %d";
+        if (!isLive(node)) {
+            return "To replace the node, "
+                    + emptyNode.formatted(node, currentStep().zones().lastKey() + 1);
+        }
+        return "First %srun `sierradb cluster resize %d`, and then repeat the command"
+                .formatted(
+                        isLive(added)
+                                ? ""
+                                : emptyNode.formatted(added, nodes.getLast() + 1) + ", and ",
+                        count);
     }
 
     private static boolean isMajority(Collection<Integer> nodes, Predicate<Integer> counts) {

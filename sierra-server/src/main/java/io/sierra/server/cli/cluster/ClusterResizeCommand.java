@@ -4,9 +4,7 @@ import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Member;
 import io.sierra.server.info.internal.ClusterNodes;
 import java.io.IOException;
-import java.util.Collection;
 import java.util.List;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -44,7 +42,7 @@ final class ClusterResizeCommand extends NodeChangeCommand {
     @Override
     String confirmation() throws IOException {
         return "resizing the cluster to %d nodes%s"
-                .formatted(nodes, status().map(this::nextStep).orElse(""));
+                .formatted(nodes, statusIfPermitted().map(this::nextStep).orElse(""));
     }
 
     @Override
@@ -53,21 +51,17 @@ final class ClusterResizeCommand extends NodeChangeCommand {
     }
 
     private String nextStep(ClusterStatus status) {
-        List<Integer> up = status.nodes().stream().filter(Member::isUp).map(Member::index).toList();
+        List<Integer> up =
+                status.nodes().stream().filter(Member::takesPart).map(Member::index).toList();
         List<Integer> target = ClusterNodes.afterResize(status, nodes);
         List<Integer> missing = target.stream().filter(node -> !up.contains(node)).toList();
         if (!missing.isEmpty()) {
-            return ": start node %s with --node-count %d"
-                    .formatted(join(missing), target.getLast() + 1);
+            return ": " + ResizeAdvice.of(status, missing, nodes);
         }
         List<Integer> leaving = up.stream().filter(node -> !target.contains(node)).toList();
         return leaving.isEmpty()
                 ? ""
                 : ": stop node %s when `sierradb cluster status` reports that it can be stopped"
-                        .formatted(join(leaving));
-    }
-
-    private static String join(Collection<Integer> indexes) {
-        return indexes.stream().map(String::valueOf).collect(Collectors.joining(", "));
+                        .formatted(StatusReport.indexes(leaving));
     }
 }

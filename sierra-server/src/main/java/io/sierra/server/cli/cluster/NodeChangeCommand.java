@@ -34,10 +34,6 @@ abstract class NodeChangeCommand extends RemoteCommand {
     /** Returns the number of nodes after the change. */
     abstract int nodeCountAfter(ClusterStatus before);
 
-    Optional<ClusterStatus> status() throws IOException {
-        return ClusterInfo.parse(ServerInfo.section(server(), "cluster", TIMEOUT));
-    }
-
     @Override
     public final Integer call() {
         try {
@@ -48,21 +44,26 @@ abstract class NodeChangeCommand extends RemoteCommand {
                 ServerInfo.ask(server(), TIMEOUT, request().toArray());
                 out().println(confirmation());
             }
-            before.ifPresent(this::warnOfFewerReplicas);
+            before.ifPresentOrElse(
+                    this::warnOfFewerReplicas,
+                    () ->
+                            out().println(
+                                            "note: without permission for INFO, the command cannot"
+                                                + " check whether the number of replicas falls"));
             out().flush();
             return 0;
         } catch (IOException e) {
             String error = String.valueOf(e.getMessage());
             throw e instanceof RespValue.RefusedException && error.startsWith("ERR ")
                     ? new CommandFailedException(reasonOf(error), e)
-                    : server().failure(e);
+                    : ClusterRequestFailure.of(server(), e);
         }
     }
 
     /** A user may have permission for the change, but not for {@code INFO}. */
-    private Optional<ClusterStatus> statusIfPermitted() throws IOException {
+    Optional<ClusterStatus> statusIfPermitted() throws IOException {
         try {
-            return status();
+            return ClusterInfo.parse(ServerInfo.section(server(), "cluster", TIMEOUT));
         } catch (RespValue.RefusedException _) {
             return Optional.empty();
         }
@@ -72,9 +73,10 @@ abstract class NodeChangeCommand extends RemoteCommand {
         int replicas = nodeCountAfter(before);
         if (replicas < before.replicationFactor()) {
             out().printf(
-                            "warning: each partition keeps only %d of its %d replicas, so the"
-                                    + " failure of any node stops appends%n",
-                            replicas, before.replicationFactor());
+                            "warning: each partition keeps only %d of its %d replicas%s%n",
+                            replicas,
+                            before.replicationFactor(),
+                            replicas <= 2 ? ", so the failure of any node stops appends" : "");
         }
     }
 

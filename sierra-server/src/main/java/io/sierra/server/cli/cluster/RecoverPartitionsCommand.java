@@ -65,9 +65,13 @@ final class RecoverPartitionsCommand extends RemoteCommand {
             print(result);
         }
         out().printf(
-                        "recovered %d partitions: replace the lost nodes, and follow the copying"
-                                + " with `sierradb cluster status --watch`%n",
-                        count(result, "recover"));
+                        "recovered %d partitions: %sfollow the copying with `sierradb cluster"
+                                + " status --watch`%n",
+                        count(result, "recover"),
+                        lost.isEmpty()
+                                ? ""
+                                : "start node %s with an empty data directory, and "
+                                        .formatted(StatusReport.indexes(lost)));
         out().flush();
         return count(result, "blocked") > 0 ? 1 : 0;
     }
@@ -110,7 +114,7 @@ final class RecoverPartitionsCommand extends RemoteCommand {
             }
             return outcomes;
         } catch (IOException e) {
-            throw server().failure(e);
+            throw ClusterRequestFailure.of(server(), e);
         }
     }
 }

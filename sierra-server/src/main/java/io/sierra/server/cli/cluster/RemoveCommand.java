@@ -35,7 +35,7 @@ final class RemoveCommand extends NodeChangeCommand {
 
     @Override
     String confirmation() {
-        return "removing node %d: if the node is running, stop it only after `sierradb cluster status --watch` has finished"
+        return "removing node %d: if the node is running, stop it only when `sierradb cluster status --watch` reports that it can be stopped"
                 .formatted(index);
     }
 }

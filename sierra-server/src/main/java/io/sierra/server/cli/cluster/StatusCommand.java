@@ -147,7 +147,8 @@ final class StatusCommand extends RemoteCommand {
 
     private void print(ClusterStatusClient client, List<ClusterStatus> statuses)
             throws InterruptedException {
-        UnusedNodeReport unusedNodes = UnusedNodeReport.of(statuses.getFirst(), server());
+        UnusedNodeReport unusedNodes =
+                UnusedNodeReport.of(statuses.stream().map(client::quorumsOf).toList(), server());
         long nowMillis = System.currentTimeMillis();
         new StatusReport(
                         client.quorumsOf(statuses.getFirst()),
@@ -192,7 +193,7 @@ final class StatusCommand extends RemoteCommand {
             }
             out().flush();
         }
-        return 0;
+        return exitCodeOf(statuses.getFirst(), client);
     }
 
     /** Returns true if every node reports a settled cluster; some views may be out of date. */

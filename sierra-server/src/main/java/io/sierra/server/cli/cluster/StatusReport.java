@@ -9,6 +9,7 @@ import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.server.info.ClusterHealth;
 import io.sierra.server.info.Contact;
 import io.sierra.server.info.Lag;
+import io.sierra.server.info.internal.ClusterNodes;
 import io.sierra.server.info.internal.QuorumReport;
 import java.io.PrintWriter;
 import java.time.Instant;
@@ -17,9 +18,11 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -66,8 +69,9 @@ final class StatusReport {
                 ROW, "node", "state", "since", "address", "clients", "version", "free GB", "leads",
                 "lag");
         status.nodes().forEach(member -> print(member, out));
-        list("no leader", health.withoutLeader(), StatusReport::idOf, out);
-        printQuorums(out);
+        if (!ClusterNodes.isFenced(status)) {
+            printQuorums(out);
+        }
         list(
                 "fewer than %d replicas".formatted(status.replicationFactor()),
                 health.withFewCopies(),
@@ -102,15 +106,22 @@ final class StatusReport {
 
     private String summary() {
         int partitions = status.partitions().size();
+        if (ClusterNodes.isFenced(status)) {
+            return "this node is fenced and serves no partitions: its view of the cluster may be"
+                    + " outdated";
+        }
         if (!status.waitsFor().isEmpty()) {
             return "the cluster has not formed yet: waiting for node "
                     + status.waitsFor().stream()
                             .map(String::valueOf)
                             .collect(Collectors.joining(" and node "));
         }
-        if (health.isServing() && !quorums.withoutQuorum().isEmpty()) {
-            return "%d of %d partitions have no quorum and reject appends"
-                    .formatted(quorums.withoutQuorum().size(), partitions);
+        Set<Partition> stalled = new HashSet<>(health.withoutLeader());
+        if (stalled.addAll(quorums.withoutQuorum())
+                && (quorums.isChecked() || health.isServing())) {
+            return "%d of %d partitions have %sno quorum and reject appends"
+                    .formatted(
+                            stalled.size(), partitions, health.isServing() ? "" : "no leader or ");
         }
         return health.isServing()
                 ? "all %d partitions have a leader".formatted(partitions)
@@ -118,27 +129,25 @@ final class StatusReport {
                         .formatted(health.withoutLeader().size(), partitions);
     }
 
+    /** Lists each partition that cannot commit once, under its cause. */
     private void printQuorums(PrintWriter out) {
-        if (!quorums.isChecked()) {
-            list("no quorum", quorums.withoutQuorum(), StatusReport::idOf, out);
-            return;
-        }
+        Set<Partition> leaderless = new HashSet<>(health.withoutLeader());
         Map<Quorum, List<Partition>> byCause = new EnumMap<>(Quorum.class);
         for (Partition partition : status.partitions()) {
-            if (partition.leader() < 0 || quorums.of(partition) != Quorum.PRESENT) {
+            if (leaderless.contains(partition) || quorums.of(partition) != Quorum.PRESENT) {
                 byCause.computeIfAbsent(quorums.of(partition), _ -> new ArrayList<>())
                         .add(partition);
             }
         }
         byCause.forEach((quorum, partitions) -> {
-            boolean isElecting = quorum == Quorum.PRESENT;
-            list(
-                    isElecting ? "electing a leader" : "no quorum",
-                    partitions,
-                    StatusReport::idOf,
-                    out);
-            if (!isElecting) {
-                out.println("  " + quorum.advice());
+            boolean hasQuorum = quorum == Quorum.PRESENT;
+            list(hasQuorum ? "no leader" : "no quorum", partitions, StatusReport::idOf, out);
+            if (quorums.isChecked()) {
+                out.println(
+                        "  "
+                                + (hasQuorum
+                                        ? "enough replicas are up, and are electing a leader"
+                                        : quorum.advice()));
             }
         });
     }
@@ -167,6 +176,13 @@ final class StatusReport {
             health.different().forEach(member -> printCounts(member, out));
         } else {
             out.printf("partition moves are waiting for node %s to join%n", indexes(awaited));
+            int target =
+                    status.nodes().stream()
+                            .filter(Member::takesPart)
+                            .mapToInt(Member::wantedNodes)
+                            .max()
+                            .orElseThrow();
+            out.println("  " + ResizeAdvice.of(status, awaited, target));
         }
         unusedNodes.print(out);
     }

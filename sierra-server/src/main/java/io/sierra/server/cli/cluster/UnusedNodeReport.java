@@ -7,29 +7,49 @@ import io.sierra.protocol.internal.ErrorKinds;
 import io.sierra.server.cli.transfer.RemoteServer;
 import io.sierra.server.cli.transfer.ServerInfo;
 import io.sierra.server.info.ClusterHealth;
+import io.sierra.server.info.internal.ClusterNodes;
+import io.sierra.server.info.internal.QuorumReport;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The nodes that a resize has left without partitions, with a warning for each node that may have
- * pending erasures. Their files still hold events, which cannot be erased once they are stopped.
+ * The running nodes without partitions, with a warning for each node that may have pending
+ * erasures. Their files still hold events, which cannot be erased once they are stopped.
+ *
+ * @param obstacle why the data of these nodes may still be needed; empty if it is not needed
+ * @param nodeCountWithAll the smallest cluster size that includes these nodes
  */
-record UnusedNodeReport(List<Integer> nodes, SortedMap<Integer, String> warnings) {
+record UnusedNodeReport(
+        List<Integer> nodes,
+        String obstacle,
+        int nodeCountWithAll,
+        SortedMap<Integer, String> warnings) {
     /** Longer than the server's own timeout for unresponsive nodes. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** Finds the unused nodes in {@code status} and asks the server for their pending erasures. */
-    static UnusedNodeReport of(ClusterStatus status, RemoteServer server) {
-        List<Integer> nodes =
-                new ClusterHealth(status).unused().stream().map(Member::index).toList();
+    /** Finds the unused nodes in the first view, and asks the server for their pending erasures. */
+    static UnusedNodeReport of(List<QuorumReport> views, RemoteServer server) {
+        ClusterStatus status = views.getFirst().status();
+        List<Integer> nodes = ClusterNodes.isFenced(status) ? List.of() : unusedIn(status);
+        String obstacle =
+                views.stream()
+                        .map(view -> obstacleIn(view, nodes))
+                        .filter(found -> !found.isEmpty())
+                        .findFirst()
+                        .orElse("");
+        int nodeCount = status.nodeCount();
+        while (!ClusterNodes.afterResize(status, nodeCount).containsAll(nodes)) {
+            nodeCount++;
+        }
         SortedMap<Integer, String> warnings = new TreeMap<>();
         try {
-            if (!nodes.isEmpty()) {
+            if (!nodes.isEmpty() && obstacle.isEmpty()) {
                 read(ServerInfo.list(server, TIMEOUT, "EERASED"), warnings);
             }
         } catch (IOException e) {
@@ -39,7 +59,31 @@ record UnusedNodeReport(List<Integer> nodes, SortedMap<Integer, String> warnings
             }
         }
         warnings.keySet().retainAll(nodes);
-        return new UnusedNodeReport(nodes, warnings);
+        return new UnusedNodeReport(nodes, obstacle, nodeCount, warnings);
+    }
+
+    private static List<Integer> unusedIn(ClusterStatus status) {
+        return new ClusterHealth(status).unused().stream().map(Member::index).toList();
+    }
+
+    /** A recovery can use the old replicas, so they are needed while the cluster is degraded. */
+    private static String obstacleIn(QuorumReport view, List<Integer> nodes) {
+        ClusterStatus status = view.status();
+        ClusterHealth health = new ClusterHealth(status);
+        List<Integer> absent = new ArrayList<>(ClusterNodes.assigned(status));
+        absent.removeAll(health.nodesUp());
+        if (!absent.isEmpty()) {
+            return "node %s is down or cannot join".formatted(StatusReport.indexes(absent));
+        }
+        if (!health.isServing() || !view.withoutQuorum().isEmpty()) {
+            return "a partition has no leader or no quorum";
+        }
+        if (!status.conflicts().isEmpty()) {
+            return "node %d has conflicting events".formatted(status.nodeIndex());
+        }
+        return health.toMove().isEmpty() && unusedIn(status).containsAll(nodes)
+                ? ""
+                : "node %d reports unfinished partition moves".formatted(status.nodeIndex());
     }
 
     private static void read(List<RespValue> reply, SortedMap<Integer, String> warnings)
@@ -64,6 +108,15 @@ record UnusedNodeReport(List<Integer> nodes, SortedMap<Integer, String> warnings
     }
 
     void print(PrintWriter out) {
+        if (nodes.isEmpty()) {
+            return;
+        }
+        if (!obstacle.isEmpty()) {
+            out.printf(
+                    "node %s: has no partitions, but keep its data while %s%n",
+                    StatusReport.indexes(nodes), obstacle);
+            return;
+        }
         String done =
                 nodes.stream()
                         .filter(node -> !warnings.containsKey(node))
@@ -80,5 +133,8 @@ record UnusedNodeReport(List<Integer> nodes, SortedMap<Integer, String> warnings
                         "node %d: no longer needed, but %s: leave it running, or stop it and delete"
                                 + " its data%n",
                         node, warning));
+        out.printf(
+                "  to add node %s to the cluster instead, run `sierradb cluster resize %d`%n",
+                StatusReport.indexes(nodes), nodeCountWithAll);
     }
 }

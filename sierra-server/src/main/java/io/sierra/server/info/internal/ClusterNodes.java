@@ -17,6 +17,11 @@ public final class ClusterNodes {
                 .orElseGet(() -> Member.unseen(index));
     }
 
+    /** Returns true if the reporting node is fenced, so that its view may be outdated. */
+    public static boolean isFenced(ClusterStatus status) {
+        return !get(status, status.nodeIndex()).refusal().isEmpty();
+    }
+
     /** Returns true if too few voters would take part after some further failures. */
     public static boolean lacksMajority(
             ClusterStatus status, ClusterStatus.Partition partition, int extraFailures) {

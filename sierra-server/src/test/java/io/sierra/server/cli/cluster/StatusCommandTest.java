@@ -165,9 +165,18 @@ final class StatusCommandTest {
         assertThat(run.out())
                 .startsWith("4 of 6 partitions have no leader and reject appends\n")
                 .contains("\n   1 down  -  ")
-                .contains("\nno leader: partition 1, 2, 4, 5\n")
+                .doesNotContain("\nno leader: ")
                 .contains("\nno quorum: partition 0, 1, 2, 3, 4, 5\n")
                 .contains("\nleader keeps changing: partition 0 (1000000 times), 1 (1000000");
+    }
+
+    @Test
+    void status_leaderDown_listsItsPartitions() {
+        cluster.down = Set.of(1);
+
+        assertThat(status().out())
+                .contains("\nno leader: partition 1, 4\n")
+                .doesNotContain("no quorum");
     }
 
     @Test
@@ -270,6 +279,28 @@ final class StatusCommandTest {
         cluster.wanted = List.of(0, 1);
 
         assertThat(status().out()).contains("\nnode 2: no longer needed, and can be stopped\n");
+    }
+
+    @Test
+    void status_unusedNode_isKeptUnlessEveryViewIsHealthy() {
+        cluster.nodeCount = 2;
+        cluster.wantedNodes = List.of(2, 2, 2);
+        cluster.voters = List.of(0, 1);
+        cluster.wanted = List.of(0, 1);
+        cluster.leaders = List.of(0, 1);
+        otherAnswers(100); // still lists node 2 as a voter
+        assertThat(status().out())
+                .contains("\nnode 2: has no partitions, but keep its data while node 1 reports")
+                .doesNotContain("delete");
+
+        cluster.leaders = List.of(0, -1);
+        assertThat(status().out()).contains("keep its data while a partition has no leader");
+
+        cluster.refusals = List.of("the process at 127.0.0.1:17093 is node 0", "", "");
+        assertThat(status().out())
+                .startsWith("this node is fenced")
+                .doesNotContain("node 2:", "delete", "no quorum")
+                .endsWith("restart: wait, node 0 is fenced\n");
     }
 
     @Test

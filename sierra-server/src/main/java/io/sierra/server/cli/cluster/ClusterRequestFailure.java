@@ -1,0 +1,21 @@
+package io.sierra.server.cli.cluster;
+
+import io.sierra.server.access.Access;
+import io.sierra.server.cli.tool.CommandFailedException;
+import io.sierra.server.cli.transfer.RemoteServer;
+import java.io.IOException;
+
+/** Explains why a node has not executed a request that changes the cluster. */
+final class ClusterRequestFailure {
+    private ClusterRequestFailure() {}
+
+    /** An empty node loads the users from a leader, so without a quorum no retry succeeds. */
+    static CommandFailedException of(RemoteServer server, IOException cause) {
+        return Access.UNKNOWN_USERS.equals(cause.getMessage())
+                ? new CommandFailedException(
+                        "the node at %s has not loaded the user accounts from the cluster yet: connect to a node that has kept its data. If the cluster is new, start all of its nodes first"
+                                .formatted(server),
+                        cause)
+                : server.failure(cause);
+    }
+}
