@@ -28,6 +28,9 @@ public final class ErasedCommand implements ServerCommand {
     }
 
     private static void begin(@Nullable StreamId streamId, Client client) {
+        if (client.node().fence() != null) {
+            throw new RefusedException(new Failure.NoLeader(0)); // the reply names the fence
+        }
         boolean seesAll = client.access().seesEveryStream();
         client.async()
                 .beginBlocking(() -> {
