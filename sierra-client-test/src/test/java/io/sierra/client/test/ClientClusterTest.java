@@ -163,14 +163,13 @@ class ClientClusterTest {
                 }
                 assertThat(reads).allSatisfy(read -> assertThat(read.join()).hasSize(2));
 
+                TypedEvents<RawEvent> raw = client.store(EventTypes.raw());
+                assertThat(raw.read("order-b")).isEmpty();
+                long barriers = barriersAt(cluster, 1);
                 // Another application's event arrives through a subscription on node 2.
                 try (RespClient other = cluster.connect(2)) {
                     other.call("EAPPEND", "order-b", "Placed");
                 }
-                assertThat(orders.read("order-a")).hasSize(1);
-                TypedEvents<RawEvent> raw = client.store(EventTypes.raw());
-                var _ = raw.read("order-b").stream().count();
-                long barriers = barriersAt(cluster, 1);
                 balancer.redirect(socketOf(cluster, 2));
                 CompletableFuture<Long> seen = new CompletableFuture<>();
                 try (Subscription _ =
@@ -179,6 +178,32 @@ class ClientClusterTest {
                     assertThat(seen.get(1, TimeUnit.MINUTES)).isOne();
                 }
                 assertThat(barriersAt(cluster, 1)).isGreaterThan(barriers);
+            }
+        }
+    }
+
+    @Test
+    void behindALoadBalancer_readsContinueWithoutAQuorum() throws Exception {
+        try (RealCluster cluster = new RealCluster(directory, NODES, NODES)) {
+            cluster.appendTimeout = Duration.ofSeconds(2);
+            cluster.startAll();
+            try (FaultyProxy balancer = new FaultyProxy(socketOf(cluster, 0));
+                    SierraClient client =
+                            SierraClient.builder()
+                                    .nodes(balancer.address())
+                                    .timeout(Duration.ofMinutes(1))
+                                    .connect()) {
+                TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
+                Appended appended = orders.append("s", ExpectedVersion.any(), PLACED);
+                try (RespClient other = cluster.connect(1)) {
+                    other.call("EPSEQ", String.valueOf(appended.partition()));
+                }
+                // A raw command may concern any partition, so all other nodes now need a barrier.
+                client.command("DBSIZE").join();
+                balancer.redirect(socketOf(cluster, 1));
+                cluster.stop(0);
+                cluster.stop(2);
+                assertThat(orders.read("s")).hasSize(1);
             }
         }
     }

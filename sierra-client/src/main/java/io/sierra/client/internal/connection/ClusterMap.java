@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -19,7 +20,8 @@ record ClusterMap(int reporter, Map<Integer, Node> nodes, Map<Integer, Partition
     /** A node. {@code process} tells it from any other server that may answer at its address. */
     record Node(boolean isUp, String address, String process) {}
 
-    record Partition(int leader, List<Integer> voters) {}
+    /** {@code isLost} is true if too many of the voters' disks have been replaced. */
+    record Partition(int leader, List<Integer> voters, boolean isLost) {}
 
     /** Asks a node. Returns {@link #NONE} if the user lacks the permission. */
     static ClusterMap of(RespConnection connection, boolean usesTls) throws IOException {
@@ -51,7 +53,8 @@ record ClusterMap(int reporter, Map<Integer, Node> nodes, Map<Integer, Partition
                                         Stream.of(field(fields, "voters").split("\\+", -1))
                                                 .filter(voter -> !voter.isEmpty())
                                                 .map(Integer::valueOf)
-                                                .toList()));
+                                                .toList(),
+                                        field(fields, "quorum").equals("lost")));
                 default -> reporter = Integer.parseInt(fields);
             }
         }
@@ -74,6 +77,20 @@ record ClusterMap(int reporter, Map<Integer, Node> nodes, Map<Integer, Partition
     boolean isUp(int index) {
         Node node = nodes.get(index);
         return node != null && node.isUp;
+    }
+
+    /**
+     * Returns true if the map shows that a partition has no quorum. The reporter may be cut off
+     * from other nodes, so a node that the client can reach counts as up.
+     */
+    boolean lacksQuorum(int partition, IntPredicate isReachable) {
+        Partition known = partitions.get(partition);
+        if (known == null || known.voters.isEmpty()) {
+            return false;
+        }
+        long up =
+                known.voters.stream().filter(node -> isUp(node) || isReachable.test(node)).count();
+        return known.isLost || 2 * up <= known.voters.size();
     }
 
     List<Integer> votersOf(int partition) {

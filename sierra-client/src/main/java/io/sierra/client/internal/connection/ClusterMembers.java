@@ -5,8 +5,10 @@ import java.lang.System.Logger.Level;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The first cluster that answers at a listed address is the client's cluster. Another cluster
  * replaces it, as after a restore, only by answering at a listed address once no other listed
- * address leads to the old cluster.
+ * address, and no open connection to that address, leads to the old cluster.
  */
 public final class ClusterMembers {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
@@ -26,20 +28,27 @@ public final class ClusterMembers {
     private final List<NodeAddress> listed;
     private final Predicate<NodeAddress> isReachable;
 
-    /** The last cluster id and node index that each listed address has reported. */
+    /** The last cluster id that each listed address has reported. */
     private final Map<NodeAddress, String> clusters = new HashMap<>();
-
-    private final Map<NodeAddress, Integer> indexes = new HashMap<>();
 
     /** The ids of the rejected and replaced clusters, by the listed address that reported them. */
     private final Map<NodeAddress, String> foreign = new HashMap<>();
 
-    private final List<Socket> admitted = new ArrayList<>();
+    /** The listed addresses at which the client's cluster has answered. */
+    private final Set<NodeAddress> ownAddresses = new HashSet<>();
+
+    /**
+     * The clusters that have answered at an address between two answers of the client's cluster.
+     */
+    private final Set<String> sharingAnAddress = new HashSet<>();
+
+    private final List<Admitted> admitted = new ArrayList<>();
+
+    private record Admitted(
+            NodeAddress address, int index, @Nullable String cluster, Socket socket) {}
 
     /** The id of the client's cluster; null while no listed address has reported one. */
     private @Nullable String id;
-
-    private boolean isLoadBalanced;
 
     ClusterMembers(List<NodeAddress> listed, Predicate<NodeAddress> isReachable) {
         this.listed = List.copyOf(listed);
@@ -50,14 +59,15 @@ public final class ClusterMembers {
         return listed.contains(address);
     }
 
-    /** Returns true if several nodes have answered at one listed address. */
-    synchronized boolean isLoadBalanced() {
-        return isLoadBalanced;
+    /** Returns true if a connection to this node of the client's cluster is open. */
+    synchronized boolean isConnectedTo(int index) {
+        return isAnyOpen(open -> open.index == index && !"".equals(open.cluster));
     }
 
     /**
      * Throws unless the client may use a connection. The socket of an admitted connection is closed
-     * when another cluster replaces the client's cluster.
+     * when another cluster replaces the client's cluster. If the node had no cluster id, the socket
+     * is closed when a listed address reports one, because the node may have joined any cluster.
      *
      * @param cluster the node's cluster id; empty if the node is fenced or has not joined a
      *     cluster, and null if its release does not report the id
@@ -66,13 +76,11 @@ public final class ClusterMembers {
             throws IOException {
         if (isListed(address)) {
             admitListed(address, cluster);
-            Integer before = index < 0 ? null : indexes.put(address, index);
-            isLoadBalanced |= before != null && before != index;
         } else if (cluster != null && (id == null ? cluster.isEmpty() : !id.equals(cluster))) {
             throw rejection(cluster);
         }
-        admitted.removeIf(Socket::isClosed);
-        admitted.add(socket);
+        admitted.removeIf(open -> open.socket.isClosed());
+        admitted.add(new Admitted(address, index, cluster, socket));
     }
 
     private void admitListed(NodeAddress address, @Nullable String cluster) throws IOException {
@@ -81,8 +89,18 @@ public final class ClusterMembers {
             id = clusters.containsValue(id) ? id : null;
             return;
         }
-        String before = cluster.isEmpty() ? null : clusters.put(address, cluster);
+        String before = null;
+        if (!cluster.isEmpty()) {
+            before = clusters.put(address, cluster);
+            close(open -> "".equals(open.cluster));
+        }
         if (id == null || id.equals(cluster)) {
+            if (!cluster.isEmpty()
+                    && !ownAddresses.add(address)
+                    && before != null
+                    && !cluster.equals(before)) {
+                sharingAnAddress.add(before);
+            }
             id = cluster.isEmpty() ? null : cluster;
             return;
         }
@@ -93,10 +111,16 @@ public final class ClusterMembers {
             foreign.put(address, cluster);
             LOG.log(Level.WARNING, "not using {0}: {1}", address, rejection(cluster).getMessage());
         }
-        if (isOwnClusterUp || foreign.containsValue(cluster)) {
+        if (isOwnClusterUp
+                || foreign.containsValue(cluster)
+                || sharingAnAddress.contains(cluster)) {
             throw rejection(cluster);
         }
         if (!cluster.isEmpty()) {
+            String own = id;
+            if (isAnyOpen(open -> open.address.equals(address) && own.equals(open.cluster))) {
+                throw rejection(cluster); // a load balancer leads to both clusters
+            }
             LOG.log(
                     Level.WARNING,
                     "the cluster at {0} changed from {1} to {2}",
@@ -105,8 +129,20 @@ public final class ClusterMembers {
                     cluster);
             foreign.put(address, id); // a surviving node of the old cluster may start again
             id = cluster;
-            for (Socket socket : admitted) {
-                socket.close();
+            ownAddresses.clear();
+            ownAddresses.add(address);
+            close(open -> true);
+        }
+    }
+
+    private boolean isAnyOpen(Predicate<Admitted> filter) {
+        return admitted.stream().anyMatch(open -> !open.socket.isClosed() && filter.test(open));
+    }
+
+    private void close(Predicate<Admitted> filter) throws IOException {
+        for (Admitted open : admitted) {
+            if (filter.test(open)) {
+                open.socket.close();
             }
         }
     }

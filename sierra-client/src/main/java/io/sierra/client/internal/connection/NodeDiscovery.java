@@ -66,19 +66,24 @@ final class NodeDiscovery {
     }
 
     /**
-     * Returns false if a partition appears to have lost its quorum, so that a read barrier would
-     * fail. Behind a load balancer, the client cannot tell which nodes are down.
+     * Returns true if a partition appears to have lost its quorum, so that a read barrier would
+     * fail. Without a map, unreachable addresses prove nothing until a barrier has failed.
      */
-    boolean hasQuorum(int partition) {
+    boolean lacksQuorum(int partition, boolean hasBarrierFailed) {
         ClusterMap known = map;
-        List<Integer> voters = known.votersOf(partition);
-        // The node that reported the map may be cut off from nodes that this client can reach.
-        long up =
-                voters.stream().filter(node -> known.isUp(node) || addressOf(node) != null).count();
-        return connector.members().isLoadBalanced()
-                || (voters.isEmpty()
-                        ? !connector.unreachable().areMostListedNodesUnreachable()
-                        : 2 * up > voters.size());
+        boolean lacks =
+                known.votersOf(partition).isEmpty()
+                        ? hasBarrierFailed
+                                && connector.unreachable().areMostListedNodesUnreachable()
+                        : known.lacksQuorum(
+                                partition,
+                                node ->
+                                        addressOf(node) != null
+                                                || connector.members().isConnectedTo(node));
+        if (lacks || hasBarrierFailed) {
+            refreshSoon(); // the quorum may have changed since the last map
+        }
+        return lacks;
     }
 
     void onConnected(NodeAddress address, int index) {

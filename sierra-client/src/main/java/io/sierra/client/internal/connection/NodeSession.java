@@ -74,8 +74,8 @@ final class NodeSession {
         return reads != null && reads.isBehind(partition);
     }
 
-    boolean hasQuorum(int partition) {
-        return dispatcher.hasQuorum(partition);
+    boolean lacksQuorum(int partition, boolean hasBarrierFailed) {
+        return dispatcher.lacksQuorum(partition, hasBarrierFailed);
     }
 
     boolean isClosed() {

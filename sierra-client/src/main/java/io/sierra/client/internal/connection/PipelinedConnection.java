@@ -10,6 +10,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -155,7 +156,7 @@ final class PipelinedConnection {
                 if (ofNode == null) {
                     return; // only the handshake shows which node the connection leads to
                 }
-                if (!ofNode.before(next.call(), session::hasQuorum).isEmpty()
+                if (!ofNode.before(next.call(), session::lacksQuorum).isEmpty()
                         && addBarriers(next, ofNode)) {
                     return;
                 }
@@ -168,7 +169,7 @@ final class PipelinedConnection {
     private boolean addBarriers(SentCall first, ReadBarriers ofNode) {
         Map<Integer, ReadBarriers.Barrier> needed = new HashMap<>();
         for (SentCall sent : held) {
-            ofNode.before(sent.call(), session::hasQuorum)
+            ofNode.before(sent.call(), session::lacksQuorum)
                     .forEach(barrier -> needed.put(barrier.partition(), barrier));
         }
         List<ReadBarriers.Barrier> all = List.copyOf(needed.values());
@@ -298,21 +299,18 @@ final class PipelinedConnection {
             throw new ProtocolException(
                     "protocol error: received a reply without a pending request");
         }
+        SentBarriers pending = sentBarriers;
+        if (pending != null && pending.before().equals(sent)) {
+            readBarriers(pending, in, ofNode);
+            return;
+        }
         RemoteCall<?> call = sent.call();
-        String rejection = readBarriers(sent, in, ofNode);
         String first = call.readLeadingReplies(in);
         boolean isError = in.peek() == '-';
         ofNode.onReply(call);
-        if (rejection != null) {
-            in.skip(); // the reply may be stale
-        } else if (isError) {
+        if (isError) {
             String last = in.error();
-            rejection = first == null ? withoutAbort(last) : first;
-        }
-        if (rejection != null) {
-            if (inFlight.remove(sent)) { // otherwise the connection was closed and the call resent
-                session.onRejected(call, rejection);
-            }
+            reject(sent, first == null ? withoutAbort(last) : first);
             return;
         }
         try {
@@ -321,44 +319,57 @@ final class PipelinedConnection {
             session.onUnreadable(call, e); // a retry would not help
             throw e;
         }
+        if (call.sequence >= 0) {
+            ofNode.onCommitted(call.scope, call.sequence);
+        }
         if (inFlight.remove(sent)) {
             session.onReply(call);
         }
     }
 
-    /**
-     * Consumes the replies to a call's barriers, and sends the call. Returns a barrier's error or
-     * null.
-     */
-    private @Nullable String readBarriers(SentCall sent, RespReader in, ReadBarriers ofNode)
-            throws IOException {
-        SentBarriers pending = sentBarriers;
-        if (pending == null || !pending.before().equals(sent)) {
-            return null;
+    private void reject(SentCall sent, String rejection) {
+        if (inFlight.remove(sent)) { // otherwise the connection was closed and the call resent
+            session.onRejected(sent.call(), rejection);
         }
-        String rejection = null;
-        int cleared = pending.calls();
+    }
+
+    /**
+     * Consumes the replies to a round of barriers. Rejects the calls whose barrier has failed
+     * temporarily, and sends the other calls of the round.
+     */
+    private void readBarriers(SentBarriers pending, RespReader in, ReadBarriers ofNode)
+            throws IOException {
+        Map<ReadBarriers.Barrier, String> failed = new HashMap<>();
         for (ReadBarriers.Barrier barrier : pending.barriers()) {
+            RespValue reply = in.read();
             // A user without the permission for barriers would otherwise send one before each read.
-            if (in.read() instanceof RespValue.Failed error && !error.code().equals("NOPERM")) {
-                cleared = 1; // the later calls are checked again
-                if (RetryingDispatcher.isRetryable(error.message())
-                        && ofNode.concerns(barrier, sent.call())) {
-                    rejection = error.message();
-                }
-            } else {
+            if (!(reply instanceof RespValue.Failed error) || error.code().equals("NOPERM")) {
                 ofNode.onPassed(barrier);
+                ofNode.onCommitted(
+                        barrier.partition(),
+                        reply instanceof RespValue.Int last ? last.value() : -1);
+            } else if (RetryingDispatcher.isRetryable(error.message())) {
+                ofNode.onFailed(barrier);
+                failed.put(barrier, error.message());
             }
         }
+        Map<SentCall, String> rejected = new LinkedHashMap<>();
         synchronized (lock) {
             sentBarriers = null;
-            for (int i = 0; i < cleared; i++) {
+            for (int i = 0; i < pending.calls(); i++) {
                 SentCall next = held.remove();
-                add(next, next.call().command);
+                failed.forEach((barrier, error) -> {
+                    if (ofNode.concerns(barrier, next.call())) {
+                        rejected.put(next, error);
+                    }
+                });
+                if (!rejected.containsKey(next)) {
+                    add(next, next.call().command);
+                }
             }
             release();
         }
-        return rejection;
+        rejected.forEach(this::reject);
     }
 
     /** Strips the {@code EXECABORT} prefix, exposing the error that aborted the transaction. */

@@ -72,6 +72,9 @@ public final class RemoteCall<T> {
      */
     public int leader = -1;
 
+    /** The partition sequence of an append's last event, or -1. Used like {@link #leader}. */
+    public long sequence = -1;
+
     /** The number of attempts so far. Accessed by one thread at a time. */
     int attempts;
 

@@ -150,8 +150,8 @@ public final class RetryingDispatcher implements AutoCloseable {
         discovery.onConnected(node, index);
     }
 
-    boolean hasQuorum(int partition) {
-        return discovery.hasQuorum(partition);
+    boolean lacksQuorum(int partition, boolean hasBarrierFailed) {
+        return discovery.lacksQuorum(partition, hasBarrierFailed);
     }
 
     /** Creates a session, which connects on first use. */

@@ -13,8 +13,8 @@ import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,8 +59,10 @@ final class GroupConsumer {
     /** The outcome that no node has acknowledged yet. It is resent after a reconnect. */
     private @Nullable OutcomeReport unreported;
 
-    /** Receives the partition of each event, so that the handler's reads see the event. */
-    private IntConsumer onDelivery = partition -> {};
+    /**
+     * Receives the partition and sequence of each event, so that the handler's reads see the event.
+     */
+    private BiConsumer<Integer, Long> onDelivery = (partition, sequence) -> {};
 
     GroupConsumer(
             ClientContext context,
@@ -102,7 +104,7 @@ final class GroupConsumer {
             OpenedConnection opened = context.connector().open(node);
             try (RespConnection connection = opened.connection()) {
                 opened.socket().setSoTimeout(READ_TIMEOUT_MILLIS);
-                onDelivery = opened.barriers()::onReply;
+                onDelivery = opened.barriers()::onDelivery;
                 work(new ConsumerConnection(connection, context.exceptions(), settings, name));
             }
         } catch (IOException e) {
@@ -168,7 +170,7 @@ final class GroupConsumer {
         if (event == null) { // trimmed, or the node lags; a later claim drops a trimmed entry
             return next -> next.retryAfter(entry, settings.pauseMillisAfter(entry.deliveries()));
         }
-        onDelivery.accept(event.partition());
+        onDelivery.accept(event.partition(), event.sequence());
         List<byte[]> result;
         try {
             result = work.resultOf(event);

@@ -339,6 +339,7 @@ public final class AppendRequest {
                 default -> in.skip();
             }
         }
+        Objects.requireNonNull(call).sequence = sequence;
         return new Result((int) partition, sequence, versions);
     }
 

@@ -14,7 +14,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 
 /**
  * Delivers a subscription's events and tracks its checkpoints across connections. The
@@ -32,8 +31,8 @@ final class SubscriptionCursor {
 
     private final Consumer<StoredEvent> handler;
 
-    /** Receives the partition of each event before the handler gets the event. */
-    IntConsumer onDelivery = partition -> {};
+    /** Receives the partition and sequence of each event before the handler gets the event. */
+    BiConsumer<Integer, Long> onDelivery = (partition, sequence) -> {};
 
     /** The checkpoints by partition; absent for partitions that start at 0. */
     private final Map<Integer, AnchoredCheckpoint> partitions = new ConcurrentHashMap<>();
@@ -92,7 +91,7 @@ final class SubscriptionCursor {
     }
 
     void deliver(StoredEvent event) {
-        onDelivery.accept(event.partition());
+        onDelivery.accept(event.partition(), event.sequence());
         handler.accept(event);
         if (scope.stream() != null) {
             stream = AnchoredCheckpoint.afterVersion(event.version(), event.id());

@@ -224,7 +224,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
         try {
             OpenedConnection opened = context.connector().open(node);
             connection = opened.connection();
-            cursor.onDelivery = opened.barriers()::onReply;
+            cursor.onDelivery = opened.barriers()::onDelivery;
             if (!isClosed()) {
                 opened.socket().setSoTimeout(readTimeout.millis());
                 read(opened.connection(), opened.socket(), opened.partitions());

@@ -62,24 +62,27 @@ final class ClusterMembersTest {
 
     @Test
     void restoredCluster_replacesTheOldCluster_onceNoListedAddressLeadsThere() throws IOException {
-        connect(FIRST, "old");
+        connect(FIRST, "old").close();
         connect(SECOND, "old");
         Socket survivor = connect(DISCOVERED, "old");
         assertRejected(FIRST, "restored");
         assertThat(survivor.isClosed()).isFalse();
 
         down.add(SECOND);
-        assertThat(connect(FIRST, "restored").isClosed()).isFalse();
+        Socket restored = connect(FIRST, "restored");
+        assertThat(restored.isClosed()).isFalse();
         assertThat(survivor.isClosed()).isTrue();
         down.add(FIRST);
         assertRejected(DISCOVERED, "old");
         assertRejected(SECOND, "old");
+        connect(SECOND, "restored");
+        restored.close();
         connect(FIRST, "old"); // the operator has undone the restore
     }
 
     @Test
     void standaloneServer_growsIntoACluster() throws IOException {
-        connect(FIRST, ClusterMembers.STANDALONE);
+        connect(FIRST, ClusterMembers.STANDALONE).close();
         assertRejected(SECOND, "grown");
         connect(FIRST, "grown");
         connect(SECOND, "grown");
@@ -98,11 +101,37 @@ final class ClusterMembersTest {
     }
 
     @Test
-    void twoNodesAtOneAddress_indicateALoadBalancer() throws IOException {
-        members.admit(FIRST, 0, "production", new Socket());
-        members.admit(SECOND, 1, "production", new Socket());
-        assertThat(members.isLoadBalanced()).isFalse();
-        members.admit(FIRST, 2, "production", new Socket());
-        assertThat(members.isLoadBalanced()).isTrue();
+    void openConnection_keepsTheCluster_untilItCloses() throws IOException {
+        Socket open = connect(FIRST, "production");
+        assertRejected(FIRST, "restored");
+        assertThat(open.isClosed()).isFalse();
+        open.close();
+        connect(FIRST, "restored");
+    }
+
+    @Test
+    void clusterBehindTheSameLoadBalancer_neverReplacesTheOwnCluster() throws IOException {
+        Socket open = connect(FIRST, "production");
+        assertRejected(FIRST, "staging");
+        connect(FIRST, "production").close();
+        open.close();
+        assertRejected(FIRST, "staging");
+    }
+
+    @Test
+    void connectionWithoutAClusterId_isClosed_whenAnIdIsReported() throws IOException {
+        Socket unverified = connect(FIRST, NO_CLUSTER_YET);
+        Socket ofOlderRelease = connect(FIRST, null);
+        connect(SECOND, "production");
+        assertThat(unverified.isClosed()).isTrue();
+        assertThat(ofOlderRelease.isClosed()).isFalse();
+    }
+
+    @Test
+    void nodeIsConnected_whileASocketIsOpen() throws IOException {
+        connect(FIRST, "production").close();
+        assertThat(members.isConnectedTo(0)).isFalse();
+        connect(FIRST, "production");
+        assertThat(members.isConnectedTo(0)).isTrue();
     }
 }

@@ -3,6 +3,7 @@ package io.sierra.client.internal.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 final class NodeDiscoveryTest {
@@ -16,6 +17,22 @@ final class NodeDiscoveryTest {
             assertThat(NodeDiscovery.usable(address, List.of(LOCAL))).hasToString(address);
         }
         assertThat(NodeDiscovery.usable("192.0.2.2", List.of(REMOTE))).isNotNull();
+    }
+
+    @Test
+    void quorum_countsTheNodesThatTheReporterOrTheClientReaches() {
+        ClusterMap map =
+                new ClusterMap(
+                        0,
+                        Map.of(0, new ClusterMap.Node(true, "", "")),
+                        Map.of(
+                                0,
+                                new ClusterMap.Partition(-1, List.of(0, 1, 2), false),
+                                1,
+                                new ClusterMap.Partition(-1, List.of(0, 1, 2), true)));
+        assertThat(map.lacksQuorum(0, node -> false)).isTrue();
+        assertThat(map.lacksQuorum(0, node -> node == 1)).isFalse();
+        assertThat(map.lacksQuorum(1, node -> true)).isTrue();
     }
 
     @Test
