@@ -2,9 +2,11 @@ package io.sierra.server.commands.events;
 
 import io.sierra.cluster.NodeErasures;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.Words;
+import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.bucket.EraseStatus;
