@@ -20,6 +20,7 @@ import io.sierra.storage.backup.TargetLocation;
 import io.sierra.storage.backup.internal.DivergedStoreException;
 import io.sierra.storage.backup.internal.FollowOptions;
 import io.sierra.storage.backup.internal.LaterDeletions;
+import io.sierra.storage.backup.internal.UnreadablePartitionException;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.FrameEncoder;
@@ -89,6 +90,8 @@ final class ContinuousBackupTest {
     private OptionalLong foldBytes = OptionalLong.empty();
     private boolean trimsAfterNextCut;
     private Duration clockError = Duration.ZERO;
+    private Duration serverClockError = Duration.ZERO;
+    private long unreadableFrom = Long.MAX_VALUE;
 
     @BeforeEach
     void open() throws IOException {
@@ -135,6 +138,27 @@ final class ContinuousBackupTest {
                 source.trim(TRIMMED, source.head(TRIMMED));
             }
             return new EventBackup.Cut(Set.of(), List.of(end), /* isOfOneInstant= */ true);
+        }
+
+        @Override
+        public OptionalLong serverMillis() {
+            return OptionalLong.of(now.plus(serverClockError).toEpochMilli());
+        }
+
+        @Override
+        public void read(int partitionId, long first, long end, EventBackup.Receiver receiver)
+                throws IOException {
+            super.read(
+                    partitionId,
+                    first,
+                    end,
+                    event -> {
+                        // The search for tombstones has no end, and does not read other events.
+                        if (event.sequence() >= unreadableFrom && end != Long.MAX_VALUE) {
+                            throw new UnreadablePartitionException("injected");
+                        }
+                        receiver.receive(event);
+                    });
         }
 
         /** Adds a recovery point, and returns a time that selects the point. */
@@ -562,6 +586,82 @@ final class ContinuousBackupTest {
         assertThat(stateAt(new Follower().run())).isEqualTo(store.state());
         assertThat(stateAt(during)).isEqualTo(before);
         assertThat(warnings).singleElement().asString().contains("clock is in the future");
+    }
+
+    @Test
+    void targetClockThatIsBehind_falsifiesNoRecoveryPoint() throws IOException {
+        clockError = Duration.ofHours(2);
+        serverClockError = clockError;
+        Instant first = new Follower().run().plus(clockError);
+        State before = store.state();
+        store.fill(1);
+        pass(Duration.ofMinutes(90));
+        new Follower().run();
+
+        assertThat(stateAt(first)).isEqualTo(before);
+        assertThat(warnings).isEmpty();
+    }
+
+    @Test
+    void jumpOfTheClockThatTheServerShares_falsifiesNoRecoveryPoint() throws IOException {
+        Follower follower = new Follower();
+        follower.run();
+        clockError = Duration.ofDays(365);
+        serverClockError = clockError;
+        store.fill(1);
+
+        assertThat(stateAt(follower.run().plus(Duration.ofHours(1)))).isEqualTo(store.state());
+    }
+
+    @Test
+    void newBaseThatLags_hidesNeitherOlderEventsNorLaterErasures() throws IOException {
+        new Follower().run();
+        store.trimAll(ENDED);
+        store.fill(1);
+        Instant complete = new Follower().run();
+        State before = store.state();
+        String segment = bucket.keys("segments").getFirst();
+        byte[] intact = Objects.requireNonNull(bucket.contents.remove(segment));
+        unreadableFrom = 0;
+        new Follower().run();
+        bucket.contents.put(segment, intact);
+
+        try (BackupTarget target = location.open()) {
+            RecoveryPoints points = new RecoveryPoints(target);
+            assertThat(points.laggingInNewest()).containsExactly(0);
+            String option =
+                    points.optionForMoreThan(points.startOf(Optional.empty())).orElseThrow();
+            assertThat(stateAt(Instant.parse(option.replace("--to-time ", "")))).isEqualTo(before);
+        }
+        unreadableFrom = Long.MAX_VALUE;
+        store.erase(KEPT, 1);
+        new Follower().run();
+        MemoryDevice device = new MemoryDevice();
+        restoreInto(device, complete, LaterDeletions.ALL);
+
+        assertThat(ExpiryBackupRestoreTest.stateOf(device))
+                .isEqualTo(withErasuresOf(store, before));
+    }
+
+    @Test
+    void laggingPartition_hasNoHoleInATrimmedStream() throws IOException {
+        new Follower().run();
+        store.fill(2);
+        long kept = store.head(TRIMMED) + 1;
+        store.append(TRIMMED);
+        unreadableFrom = store.end();
+        store.append(KEPT);
+        store.trim(TRIMMED, kept);
+        MemoryDevice device = new MemoryDevice();
+        restoreInto(device, new Follower().run(), LaterDeletions.ALL);
+
+        try (DeletionFixture restored = new DeletionFixture(device)) {
+            assertThat(restored.events())
+                    .isEqualTo(
+                            store.events().stream()
+                                    .filter(event -> event.partitionSequence() < unreadableFrom)
+                                    .toList());
+        }
     }
 
     @Test

@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /** A bucket in memory with injectable faults. */
-final class FaultyObjectStore implements ObjectStore {
+public final class FaultyObjectStore implements ObjectStore {
     final NavigableMap<String, byte[]> contents = new TreeMap<>();
     private final Map<String, Instant> modified = new HashMap<>();
     private final InstantSource clock;
@@ -31,7 +31,7 @@ final class FaultyObjectStore implements ObjectStore {
     boolean overwrites;
     long writes;
 
-    FaultyObjectStore(InstantSource clock) {
+    public FaultyObjectStore(InstantSource clock) {
         this.clock = clock;
     }
 

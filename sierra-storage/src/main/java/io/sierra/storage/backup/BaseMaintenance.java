@@ -2,7 +2,6 @@ package io.sierra.storage.backup;
 
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.internal.FollowOptions;
-import io.sierra.storage.backup.internal.ObjectStore;
 import io.sierra.storage.segment.CorruptSegmentException;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -10,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +32,7 @@ final class BaseMaintenance {
     /** Null before the first check, which follows a replay of the whole chain. */
     private @Nullable CheckedDeltas checked;
 
-    private record CheckedDeltas(long first, long end, List<ObjectStore.Entry> objects) {}
+    private record CheckedDeltas(long first, long end, DeltaLog.Summary objects) {}
 
     BaseMaintenance(
             TargetLocation location,
@@ -118,10 +116,11 @@ final class BaseMaintenance {
      * Reads the new deltas, or all deltas of the base if a listing shows a change to older deltas.
      */
     private void checkDeltas(long first, long end) throws IOException {
-        List<ObjectStore.Entry> objects = log.objectsBetween(first, end);
+        DeltaLog.Summary objects = log.summarize(first, end);
         if (checked != null) {
             boolean isUnchanged =
-                    checked.first == first && Set.copyOf(objects).containsAll(checked.objects);
+                    checked.first == first
+                            && log.summarize(first, checked.end).equals(checked.objects);
             List<String> problems = new ArrayList<>();
             var _ = log.read(first);
             try (DeltaCursor cursor =

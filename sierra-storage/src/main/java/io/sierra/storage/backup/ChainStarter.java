@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 
 /**
  * Starts a chain of deltas with a base that is read from the server: in a new target, after damage,
@@ -47,7 +48,11 @@ final class ChainStarter {
 
     /** Writes everything but the manifest. The target must be locked. */
     Backup.Result start(
-            MetaFile store, EventBackup.Source source, boolean takesOver, BackupListener listener)
+            MetaFile store,
+            EventBackup.Source source,
+            LongSupplier witness,
+            boolean takesOver,
+            BackupListener listener)
             throws IOException {
         BackupManifest previous = EventBackup.previous(target);
         if (previous != null && previous.store().partitionCount() != store.partitionCount()) {
@@ -57,7 +62,7 @@ final class ChainStarter {
         }
         MetaFile layout = EventBackup.inLayoutOf(previous, store, target.storeId().orElseThrow());
         boolean reusesFiles = !takesOver && previous != null && isOfThisHistory(previous.id());
-        DeltaHeader fence = fence(listener);
+        DeltaHeader fence = fence(witness.getAsLong(), listener);
         EventBackup copier = new EventBackup(layout, source, target, listener, clock);
         try (BackupWriter writer = new BackupWriter(target, layout, clock.millis(), listener);
                 DeltaWriter checkpoint = new DeltaWriter(log, fence, writer, listener)) {
@@ -75,6 +80,7 @@ final class ChainStarter {
                                     log.plausibleTime(
                                             copier.cutMillis(),
                                             fence.millis(),
+                                            witness.getAsLong(),
                                             fence.number(),
                                             listener)),
                             copier.requiredSettings(),
@@ -99,9 +105,11 @@ final class ChainStarter {
                         .equals(history);
     }
 
-    private DeltaHeader fence(BackupListener listener) throws IOException {
+    private DeltaHeader fence(long witnessMillis, BackupListener listener) throws IOException {
         long last = baseNumber();
-        long now = log.plausibleTime(clock.millis(), /* previousMillis= */ 0, last, listener);
+        long now =
+                log.plausibleTime(
+                        clock.millis(), /* previousMillis= */ 0, witnessMillis, last, listener);
         long millis = BackupId.millisOf(target.nextId(Instant.ofEpochMilli(now)));
         while (true) {
             long known = last;

@@ -39,6 +39,8 @@ public final class ContinuousBackup {
     private final FollowOptions options;
     private final InstantSource clock;
     private final BaseMaintenance maintenance;
+    private final long startMillis;
+    private final long startNanos = System.nanoTime();
 
     /** Null if the end of the log must be read from the target. */
     private @Nullable Tail tail;
@@ -84,6 +86,7 @@ public final class ContinuousBackup {
         this.log = location.log();
         this.options = options;
         this.clock = clock;
+        this.startMillis = clock.millis();
         this.maintenance = new BaseMaintenance(location, options, clock, report);
         this.mayTakeOver = options.takesOver();
     }
@@ -214,7 +217,11 @@ public final class ContinuousBackup {
             if (writer.bytes() > 0 || !copier.lagging().equals(previous.lagging())) {
                 long millis =
                         log.plausibleTime(
-                                copier.cutMillis(), previous.millis(), previous.number(), listener);
+                                copier.cutMillis(),
+                                previous.millis(),
+                                witnessMillis(source),
+                                previous.number(),
+                                listener);
                 clockErrorMillis = copier.cutMillis() - millis;
                 DeltaHeader delta =
                         writer.commit(
@@ -235,6 +242,12 @@ public final class ContinuousBackup {
             writeCheckpoint(tail);
         }
         return new Point(Instant.ofEpochMilli(chain.last().millis()), heads.events());
+    }
+
+    /** Returns the earlier of the server's time and the local time without its jumps. */
+    private long witnessMillis(EventBackup.Source source) {
+        long steady = startMillis + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+        return Math.min(steady, source.serverMillis().orElse(steady));
     }
 
     private void writeCheckpoint(Tail current) throws IOException {
@@ -286,7 +299,12 @@ public final class ContinuousBackup {
             }
             maintenance.commit(
                     locked,
-                    starter.start(store, source, /* takesOver= */ knownBases == null, listener));
+                    starter.start(
+                            store,
+                            source,
+                            () -> witnessMillis(source),
+                            /* takesOver= */ knownBases == null,
+                            listener));
         }
     }
 

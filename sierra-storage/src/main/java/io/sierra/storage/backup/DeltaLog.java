@@ -33,6 +33,9 @@ final class DeltaLog {
     /** An entry with the records that follow its parts. */
     record Stored(DeltaHeader delta, ByteBuffer records) {}
 
+    /** The total size of some objects, and a hash of their keys, sizes and times. */
+    record Summary(long bytes, long hash) {}
+
     private final ObjectStore objects;
     private boolean isExclusionTested;
 
@@ -132,10 +135,18 @@ final class DeltaLog {
      * Returns a time for the next entry: {@code millis}, or the target's time if that is much
      * earlier. Times never decrease in a log, so one time in the future would falsify all later
      * times.
+     *
+     * @param witnessMillis the current time by a third clock, which must confirm that the wrong
+     *     clock is not the target's
      */
-    long plausibleTime(long millis, long previousMillis, long number, BackupListener listener)
+    long plausibleTime(
+            long millis,
+            long previousMillis,
+            long witnessMillis,
+            long number,
+            BackupListener listener)
             throws IOException {
-        if (millis - previousMillis <= MAX_SKEW_MILLIS) {
+        if (millis - Math.max(previousMillis, witnessMillis) <= MAX_SKEW_MILLIS) {
             return millis;
         }
         String key = partKey(number, DeltaHeader.newId(), 0);
@@ -154,7 +165,7 @@ final class DeltaLog {
                         .formatted(
                                 Math.round((double) (millis - now) / MAX_SKEW_MILLIS),
                                 objects.describe("")));
-        return now;
+        return Math.max(now, witnessMillis);
     }
 
     private ByteBuffer readObject(String key) throws IOException {
@@ -233,9 +244,21 @@ final class DeltaLog {
         return objects.describe(key(number));
     }
 
-    /** Lists a page of the entries and parts from one number up to another number, exclusive. */
-    List<ObjectStore.Entry> objectsBetween(long first, long end) throws IOException {
-        return page(key(first - 1) + "~", end, PAGE_OBJECTS);
+    /** Summarizes the entries and parts from one number up to another number, exclusive. */
+    Summary summarize(long first, long end) throws IOException {
+        long bytes = 0;
+        long hash = 0;
+        String from = key(first - 1) + "~";
+        List<ObjectStore.Entry> page;
+        do {
+            page = page(from, end, PAGE_OBJECTS);
+            for (ObjectStore.Entry entry : page) {
+                from = entry.key();
+                bytes += entry.size();
+                hash = hash * 1_000_000_007 + entry.hashCode();
+            }
+        } while (page.size() == PAGE_OBJECTS);
+        return new Summary(bytes, hash);
     }
 
     boolean hasObjectsBefore(long number) throws IOException {

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -125,6 +126,12 @@ public final class EventBackup {
         @Internal
         default Optional<String> problemOf(int partitionId) throws IOException {
             return Optional.empty();
+        }
+
+        /** Returns the current time by the server's clock, if known. */
+        @Internal
+        default OptionalLong serverMillis() {
+            return OptionalLong.empty();
         }
     }
 
@@ -439,6 +446,15 @@ public final class EventBackup {
                     && !isReadable(assembler.partitionId, last + 1)
                     && isReadable(assembler.partitionId, last)) {
                 assembler.flush();
+            }
+        }
+        if (!assembler.gaps.isEmpty()) {
+            try { // otherwise a stream would have a hole between its older and newer events
+                var _ =
+                        recordLaterTombstones(
+                                assembler, assembler.sink.endOf(assembler.partitionId));
+            } catch (UnreadablePartitionException _) {
+                // The tombstones follow when the partition catches up.
             }
         }
     }

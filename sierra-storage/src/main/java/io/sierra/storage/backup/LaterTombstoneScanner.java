@@ -254,11 +254,19 @@ final class LaterTombstoneScanner {
     private void scanEvent(int partitionId, EventBackup.Event stored, ScanResult scanned)
             throws IOException {
         NewEvent event = stored.event();
-        addSnapshot(
-                scanned, partitionId, event.streamId(), stored.partitionKey(), event.metadata());
+        // A partition that catches up repeats restored events; see scanFrame.
+        boolean isRestored = stored.sequence() <= lastSequences.getOrDefault(partitionId, -1L);
+        if (!isRestored) {
+            addSnapshot(
+                    scanned,
+                    partitionId,
+                    event.streamId(),
+                    stored.partitionKey(),
+                    event.metadata());
+        }
         if (Erasure.isOrder(partitionId, stored.partitionKey(), event)) {
             Erasure erasure = Erasure.parse(partitionId, 0, 0, 0, event.payload());
-            if (erasure != null) {
+            if (erasure != null && !(isRestored && erasure.expiry() != null)) {
                 addTombstone(scanned, stored.sequence(), erasure, event.payload());
             }
         }
@@ -279,8 +287,12 @@ final class LaterTombstoneScanner {
         later.partitions().forEach(end -> ends.put(end.partitionId(), end.lastSequence()));
         // A cluster node deletes the partitions that have moved to other nodes.
         boolean isReplica = later.store().features().contains(Features.REPLICAS);
+        // After a takeover, a lagging partition may hide the only difference.
+        Set<Integer> lagging =
+                points.haveSameHistory(manifest, later) ? points.laggingIn(later) : Set.of();
         boolean isShorter =
                 lastSequences.entrySet().stream()
+                        .filter(last -> !lagging.contains(last.getKey()))
                         .filter(last -> !isReplica || ends.getOrDefault(last.getKey(), -1L) >= 0)
                         .anyMatch(last -> ends.getOrDefault(last.getKey(), -1L) < last.getValue());
         for (LocatedFingerprint their : theirs.values()) {

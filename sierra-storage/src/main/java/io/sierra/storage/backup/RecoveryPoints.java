@@ -1,7 +1,6 @@
 package io.sierra.storage.backup;
 
 import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.backup.internal.ObjectStore;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -101,6 +100,55 @@ public final class RecoveryPoints {
                 : target.markedLagging(backup.id());
     }
 
+    /** Returns the partitions whose newest events, and so their erasures, the target lacks. */
+    public Set<Integer> laggingInNewest() throws IOException {
+        List<String> bases = target.baseIds();
+        if (bases.isEmpty()) {
+            return target.markedLagging(target.ids().getLast());
+        }
+        return log.newestAfter(
+                        BackupId.deltaOf(bases.getLast()) - 1,
+                        delta -> delta.kind() != DeltaHeader.Kind.FENCE)
+                .map(DeltaHeader::lagging)
+                .orElse(Set.of());
+    }
+
+    /**
+     * Returns the restore option for the newest earlier recovery point that has more events of a
+     * lagging partition. Only a backup that was read from the server can have fewer events than its
+     * predecessor.
+     */
+    public Optional<String> optionForMoreThan(BackupManifest restored) throws IOException {
+        Set<Integer> lagging = laggingIn(restored);
+        if (lagging.isEmpty()) {
+            return Optional.empty();
+        }
+        PartitionHeads ours = new PartitionHeads(restored);
+        List<BackupManifest> backups = target.contents().readable();
+        for (int i = backups.size() - 1; i > 0; i--) {
+            String next = backups.get(i).id();
+            if (next.compareTo(restored.id()) > 0 || isFolded(next)) {
+                continue;
+            }
+            BackupManifest earlier = backups.get(i - 1);
+            PartitionHeads theirs = new PartitionHeads(earlier);
+            String option = "--backup " + earlier.id();
+            if (BackupId.isBase(earlier.id())) {
+                DeltaChain chain = new DeltaChain(log, DeltaHeader.replacing(earlier));
+                try {
+                    chain.replay(BackupId.millisOf(next) - 1, theirs, _ -> {});
+                } catch (DamagedTargetException _) {
+                    // The recovery points before the damage remain.
+                }
+                option = "--to-time " + Instant.ofEpochMilli(chain.last().millis());
+            }
+            if (lagging.stream().anyMatch(id -> theirs.endOf(id) > ours.endOf(id))) {
+                return Optional.of(option);
+            }
+        }
+        return Optional.empty();
+    }
+
     private Optional<DeltaHeader> entryOf(String id) throws IOException {
         return BackupId.isBase(id) ? log.headerIfIntact(BackupId.deltaOf(id)) : Optional.empty();
     }
@@ -149,9 +197,7 @@ public final class RecoveryPoints {
     /** Estimates the size of the deltas between a backup and the next base. */
     long bytesAfter(BackupManifest backup) throws IOException {
         long end = nextBase(backup.id(), target.baseIds()).orElse(Long.MAX_VALUE);
-        return log.objectsBetween(BackupId.deltaOf(backup.id()), end).stream()
-                .mapToLong(ObjectStore.Entry::size)
-                .sum();
+        return log.summarize(BackupId.deltaOf(backup.id()), end).bytes();
     }
 
     private static Optional<Long> nextBase(String id, List<String> ids) {

@@ -132,6 +132,13 @@ public final class Restore {
                             /* salvages= */ false);
         } catch (IOException e) {
             new RestoreDirectory(device).clear(e);
+            if (e instanceof BrokenChainException broken) {
+                throw new IOException(
+                        e.getMessage()
+                                + "\nto restore that recovery point, pass --to-time "
+                                + broken.reached,
+                        e);
+            }
             throw e;
         }
     }

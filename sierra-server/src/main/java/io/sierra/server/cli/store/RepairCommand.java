@@ -140,9 +140,9 @@ final class RepairCommand extends StoreCommand {
     private String restoreAdvice(Path directory) {
         return
 """
-repair cannot use the backups in %s, because they were made with --address, or of another store; they may still contain the corrupt events. To lose nothing:
-1. Keep %s unchanged.
-2. Start the server, stop all writers, and run your backup with --address once more, which stores the new events of all readable partitions.
+repair cannot use the backups in %s, because they were made with --address, or of another store; they may still contain the corrupt events. If they are backups of this store:
+1. Do not delete %s, and do not accept its loss.
+2. Stop all writers, start the server, and run your backup with --address once more, which stores the new events of all readable partitions.
 3. Restore into a new directory:
   sierradb restore %1$s --dir %s
 4. If a partition ends early, its newer events exist only in the old directory, where 'sierradb dump' prints them.\

@@ -213,6 +213,21 @@ final class RestoreCommand extends StoreCommand {
                             "partition %d ends early: the backup could not read its events from sequence %d on"
                                     .formatted(id, end));
                 }
+                points.optionForMoreThan(manifest)
+                        .map(new Variants(Path.of(directory + "-earlier"))::selecting)
+                        .ifPresent(command ->
+                                progress.warning(
+                                        "an earlier recovery point has more events of a partition"
+                                                + " that ends early, but lacks the newer events of"
+                                                + " the other partitions; to restore it, run:\n  "
+                                                + command));
+                if (!skipLaterDeletions) {
+                    for (int id : points.laggingInNewest()) {
+                        progress.incomplete(
+                                "later erasures in partition %d are unknown, because the newest backup could not read that partition: repeat those erasures"
+                                        .formatted(id));
+                    }
+                }
                 if (time.isEmpty()
                         && newest.filter(Instant.parse(manifest.finishedAt())::isBefore)
                                 .isPresent()) {

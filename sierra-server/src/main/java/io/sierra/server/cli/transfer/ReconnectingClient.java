@@ -4,6 +4,7 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.reply.ErrorCode;
 import io.sierra.server.cli.tool.CommandFailedException;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -84,6 +85,19 @@ final class ReconnectingClient implements AutoCloseable {
                 }
                 pause(pause);
             }
+        }
+    }
+
+    /** Like {@link #send} for one command, but fails at the first reply that takes too long. */
+    RespValue sendWithin(Duration timeout, List<Object> command) throws IOException {
+        try {
+            return connected().callWithin(timeout, command.toArray());
+        } catch (SocketTimeoutException e) {
+            close();
+            throw new CommandFailedException(server + " did not answer in time", e);
+        } catch (IOException _) {
+            close();
+            return send(List.of(command)).getFirst();
         }
     }
 

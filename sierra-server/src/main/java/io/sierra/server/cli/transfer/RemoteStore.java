@@ -23,6 +23,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
@@ -31,6 +32,14 @@ import org.jspecify.annotations.Nullable;
 /** The source of a network backup: reads all events from a running server or its cluster. */
 public final class RemoteStore implements EventBackup.Source, AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    /**
+     * Applies for a while after a read has hung, since the same cause may affect many partitions.
+     */
+    private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
+
+    private static final Duration SHORT_TIMEOUT_PERIOD = Duration.ofMinutes(5);
+
     private static final int PAGE_EVENTS = 1000;
 
     /** Polling interval while waiting for committed events to reach the connected node. */
@@ -51,7 +60,13 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
     /** Temporary errors are not retried before this time, so that they delay a backup only once. */
     private long retriesFromNanos = System.nanoTime();
 
+    /** Reads get {@link #SHORT_TIMEOUT} before this time. */
+    private long patientFromNanos = System.nanoTime();
+
     private final long connectedNanos = System.nanoTime();
+
+    /** The server's time minus {@link #steadyMillis}, or null for a server before 0.6.0. */
+    private @Nullable Long serverOffsetMillis;
 
     /**
      * A consistent snapshot position: the point in each partition up to which a backup reads.
@@ -89,6 +104,9 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
         while (skipsUnavailable) {
             if (link.call(List.of("ECUT", "AVAILABLE"), StoredFractions.UNSUPPORTED)
                     instanceof RespValue.Dictionary reply) {
+                if (reply.entries().containsKey("time")) {
+                    serverOffsetMillis = reply.number("time") - steadyMillis();
+                }
                 if (!read(reply).ends().contains(-1L)
                         || System.nanoTime() - connectedNanos > TIMEOUT.toNanos()) {
                     return reply;
@@ -110,18 +128,37 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
                 : Optional.empty();
     }
 
+    private static long steadyMillis() {
+        return Duration.ofNanos(System.nanoTime()).toMillis();
+    }
+
+    @Internal
+    @Override
+    public OptionalLong serverMillis() {
+        return serverOffsetMillis == null
+                ? OptionalLong.empty()
+                : OptionalLong.of(serverOffsetMillis + steadyMillis());
+    }
+
     /** Sends a command whose failure concerns only the partition that the command reads. */
     private RespValue callOnPartition(Object... command) throws IOException {
         long start = System.nanoTime();
+        boolean isPatient = start - patientFromNanos >= 0;
         while (true) {
             RespValue reply;
             try {
-                reply = link.send(List.of(List.of(command))).getFirst();
+                reply =
+                        isPatient
+                                ? link.send(List.of(List.of(command))).getFirst()
+                                : link.sendWithin(SHORT_TIMEOUT, List.of(command));
             } catch (CommandFailedException e) {
                 if (!(e.getCause() instanceof SocketTimeoutException)) {
                     throw e;
                 }
                 var _ = link.call(List.of("PING")); // fails unless only the read hangs
+                if (isPatient) {
+                    patientFromNanos = System.nanoTime() + SHORT_TIMEOUT_PERIOD.toNanos();
+                }
                 throw unreadable("the server does not answer the read");
             }
             if (!(reply instanceof RespValue.Failed error)

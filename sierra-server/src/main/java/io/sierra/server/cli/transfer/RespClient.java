@@ -20,6 +20,7 @@ final class RespClient implements AutoCloseable {
 
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
+    private final Socket socket = new Socket();
     private final RespConnection connection;
     private final int partitionCount;
 
@@ -29,7 +30,6 @@ final class RespClient implements AutoCloseable {
 
     /** Connects and logs in; the timeout applies to connecting and to each reply. */
     RespClient(RemoteServer server, Duration timeout) throws IOException {
-        Socket socket = new Socket();
         try {
             Socket secured = server.connect(socket, Math.toIntExact(timeout.toMillis()));
             connection = new RespConnection(socket, secured);
@@ -104,6 +104,15 @@ final class RespClient implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);
         }
+    }
+
+    /** Sends a command with its own timeout. The connection is unusable after a failure. */
+    RespValue callWithin(Duration timeout, Object... command) throws IOException {
+        int usualMillis = socket.getSoTimeout();
+        socket.setSoTimeout(Math.toIntExact(timeout.toMillis()));
+        RespValue reply = call(command);
+        socket.setSoTimeout(usualMillis);
+        return reply;
     }
 
     @Override

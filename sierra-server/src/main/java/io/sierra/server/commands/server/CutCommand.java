@@ -180,7 +180,7 @@ public final class CutCommand extends ImmediateCommand {
                     client.node().clusterStatus() == null
                             ? HistoryId.of(Path.of(client.node().status().directory()))
                             : Optional.empty();
-            return () -> write(snapshot, history, client);
+            return () -> write(snapshot, history, /* addsTime= */ skipsUnavailable, client);
         } catch (IOException | RuntimeException e) {
             String problem = "TRYAGAIN " + e.getMessage();
             return () -> client.connection().replyError(problem);
@@ -206,12 +206,14 @@ public final class CutCommand extends ImmediateCommand {
      * Writes the reply to ECUT. If the store uses newer format features, the reply names the store
      * id differently, so that older backup tools fail instead of making an incomplete backup.
      */
-    private static void write(ConsistentSnapshot snapshot, Optional<UUID> history, Client client) {
+    private static void write(
+            ConsistentSnapshot snapshot, Optional<UUID> history, boolean addsTime, Client client) {
         RespWriter out = client.reply();
         Set<String> features = new TreeSet<>(snapshot.features());
         features.removeAll(Features.UNLISTED);
         features.remove(Features.COMPRESSED); // the backup tool writes plain segments
-        out.mapHeader((features.isEmpty() ? 5 : 6) + (history.isPresent() ? 1 : 0));
+        out.mapHeader(
+                (features.isEmpty() ? 5 : 6) + (history.isPresent() ? 1 : 0) + (addsTime ? 1 : 0));
         out.bulk(features.isEmpty() ? "store_id" : "store");
         out.bulk(snapshot.storeId().toString());
         if (!features.isEmpty()) {
@@ -231,6 +233,10 @@ public final class CutCommand extends ImmediateCommand {
         if (history.isPresent()) {
             out.bulk("history");
             out.bulk(history.get().toString());
+        }
+        if (addsTime) {
+            out.bulk("time");
+            out.integer(Instant.now().toEpochMilli());
         }
     }
 }

@@ -370,6 +370,7 @@ final class BackupFaultsTest {
             store.appendToAll(100);
             store.backUp(" --take-over");
         }
+        Instant complete = model.lastKey();
         for (int partition :
                 TestScale.sample(IntStream.range(0, PARTITIONS).toArray(), PARTITIONS)) {
             Event victim;
@@ -422,6 +423,11 @@ final class BackupFaultsTest {
                     delete("copy");
                 }
             }
+            CommandLineResult earlier = run("restore target --dir copy --to-time " + complete);
+            assertThat(earlier.err())
+                    .contains("erasures in partition " + partition + " are unknown");
+            assertThat(earlier.exitCode()).isOne();
+            delete("copy");
             CommandLineResult repair = run("repair --from target --dir live");
             assertThat(repair.out())
                     .contains("cannot use the backups")
