@@ -12,6 +12,7 @@ import io.sierra.server.cli.transfer.RemoteCommand;
 import io.sierra.server.info.ClusterHealth;
 import io.sierra.server.info.Lag;
 import io.sierra.server.info.NextRestart;
+import io.sierra.server.info.internal.QuorumReport;
 import io.sierra.server.retention.internal.ClockWarning;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -281,6 +282,11 @@ final class StatusCommand extends RemoteCommand {
             throws JsonProcessingException {
         JsonMapper mapper = JsonMapper.builder().enable(SerializationFeature.INDENT_OUTPUT).build();
         ObjectNode report = mapper.valueToTree(statuses.getFirst());
+        QuorumReport quorums = client.quorumsOf(statuses.getFirst());
+        for (ClusterStatus.Partition partition : statuses.getFirst().partitions()) {
+            ((ObjectNode) report.get("partitions").get(partition.id()))
+                    .put("quorum", quorums.nameOf(partition));
+        }
         report.set("lagByNode", mapper.valueToTree(Lag.of(statuses)));
         report.remove("conflicts"); // covers only the queried node
         report.set(

@@ -29,7 +29,11 @@ public record QuorumReport(ClusterStatus status, List<Quorum> quorums) {
 
     /** Returns the suffix of a partition's line in {@code INFO}. */
     public String fieldOf(Partition partition) {
-        return isChecked() ? ",quorum=" + of(partition).name().toLowerCase(Locale.ROOT) : "";
+        return isChecked() ? ",quorum=" + nameOf(partition) : "";
+    }
+
+    public String nameOf(Partition partition) {
+        return of(partition).name().toLowerCase(Locale.ROOT);
     }
 
     /** Returns false if the quorums are only estimated from the indexes of the running nodes. */

@@ -47,6 +47,7 @@ final class FencedNodeTest {
                     "ECOUNT BY NAME",
                     "ELATERS",
                     "ERETAIN",
+                    "EERASED order",
                     "ECUT",
                     "ECUT AVAILABLE",
                     "DBSIZE",

@@ -381,6 +381,7 @@ final class StatusCommandTest {
         assertThat(run.exitCode()).isZero();
         assertThat(json.get("nodes").get(1).get("isUp").booleanValue()).isTrue();
         assertThat(json.get("partitions").get(4).get("leader").intValue()).isEqualTo(1);
+        assertThat(json.get("partitions").get(4).get("quorum").textValue()).isEqualTo("present");
         assertThat(json.get("lagByNode")).hasToString("{\"0\":0,\"1\":0}");
         assertThat(json.fieldNames())
                 .toIterable()
