@@ -230,6 +230,21 @@ tests:
               summary: "Consumer group mails has parked 2 streams"
               description: "ESUBS GROUPS lists the poison messages. Fix the consumers, then run EGROUP mails RETRY."
 
+  - name: one group rejects an event forever, and one recovers from an outage of ten minutes
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_group_delayed_streams{job="sierradb", instance="a", group="mails"}', values: "1x7 0 1x10"}
+      - {series: 'sierradb_group_delayed_streams{job="sierradb", instance="a", group="billing"}', values: "90x10 0x8"}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: SierraDBGroupStreamsDelayed}
+      - eval_time: 16m
+        alertname: SierraDBGroupStreamsDelayed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sierradb, group: mails}
+            exp_annotations:
+              summary: "Consumer group mails has had delayed streams for 15 minutes"
+              description: "The members keep rejecting events, and the later events of these streams wait. ESUBS GROUPS lists the events."
+
   - name: one group keeps up with a busy store, and one has no members
     interval: 1m
     input_series:

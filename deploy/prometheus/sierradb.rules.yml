@@ -265,6 +265,15 @@ groups:
           summary: "Consumer group {{ $labels.group }} has parked {{ $value }} streams"
           description: "ESUBS GROUPS lists the poison messages. Fix the consumers, then run EGROUP {{ $labels.group }} RETRY."
 
+      # A stream is not counted while it is being redelivered, so the range bridges short gaps.
+      - alert: SierraDBGroupStreamsDelayed
+        expr: max by (job, group) (max_over_time(sierradb_group_delayed_streams[2m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Consumer group {{ $labels.group }} has had delayed streams for 15 minutes"
+          description: "The members keep rejecting events, and the later events of these streams wait. ESUBS GROUPS lists the events."
+
       - alert: SierraDBWorkersEntriesSetAside
         expr: max by (job, stream, group) (sierradb_workers_set_aside_entries) > 0
         labels: {severity: warning}

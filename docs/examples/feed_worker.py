@@ -33,6 +33,8 @@ def work(client: Any, name: str) -> None:
                 except Exception as error:
                     failed.add(stream)
                     rejections += ["REJECT", event["partition_id"], event["partition_sequence"], repr(error)]
+                    if isinstance(error, (ConnectionError, TimeoutError)):  # add your database driver's errors
+                        rejections += ["DELAY", 5000]  # retry until the outage ends
 
 
 if __name__ == "__main__":

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -42,14 +43,16 @@ final class FailedEventReader {
         return !unreadable.contains(partitionId);
     }
 
-    GroupReport reportOf(Group group, GroupOptions options, long nowMillis) {
+    GroupReport reportOf(
+            Group group, GroupOptions options, Map<String, String> reasons, long nowMillis) {
         List<Failed> parked = new ArrayList<>();
         List<Failed> pauses = new ArrayList<>();
         for (int id = 0; id < group.partitions().size(); id++) {
             Group.Share share = group.partitions().get(id);
             for (AsideStream stream : share.aside().streams()) {
                 if (stream.isWaiting()) {
-                    parked.add(describe(id, stream, options.noteOf(id, stream), group));
+                    String reason = reasons.get(RejectionNote.keyOf(id, stream));
+                    parked.add(describe(id, stream, options.noteOf(id, stream), reason, group));
                 }
             }
             if (RedeliveryBackoff.pauses(
@@ -62,7 +65,11 @@ final class FailedEventReader {
     }
 
     private Failed describe(
-            int partitionId, AsideStream stream, @Nullable RejectionNote note, Group group) {
+            int partitionId,
+            AsideStream stream,
+            @Nullable RejectionNote note,
+            @Nullable String reason,
+            Group group) {
         return new Failed(
                 partitionId,
                 note == null ? Cause.UNACKNOWLEDGED : Cause.REJECTED,
@@ -72,16 +79,13 @@ final class FailedEventReader {
                 /* member= */ null,
                 stream.id(),
                 stream.version(),
-                contentsOf(
-                        partitionId,
-                        stream.sequence(),
-                        note == null ? "" : note.encryptedReason()));
+                contentsOf(partitionId, stream.sequence(), reason));
     }
 
     private Failed describePause(int partitionId, Group.Share share, Group group) {
         SetAside aside = share.aside();
         Group.Member owner = share.owner() == null ? null : group.memberOf(share.owner());
-        Contents contents = contentsOf(partitionId, aside.blamed(), "");
+        Contents contents = contentsOf(partitionId, aside.blamed(), /* reason= */ null);
         return new Failed(
                 partitionId,
                 aside.blamesRejection() ? Cause.PARKED_LIMIT : Cause.UNACKNOWLEDGED,
@@ -94,7 +98,7 @@ final class FailedEventReader {
                 contents);
     }
 
-    private @Nullable Contents contentsOf(int partitionId, long sequence, String encryptedReason) {
+    private @Nullable Contents contentsOf(int partitionId, long sequence, @Nullable String reason) {
         return read(
                         partitionId,
                         sequence,
@@ -104,7 +108,7 @@ final class FailedEventReader {
                                         event.streamVersion(),
                                         new String(nameOf(event), UTF_8),
                                         partitionKeyOf(event).toString(),
-                                        ReasonCipher.decrypt(encryptedReason, event)))
+                                        event.isErased() ? null : reason))
                 .orElse(null);
     }
 

@@ -19,38 +19,37 @@ import org.jspecify.annotations.Nullable;
  * @param saved the newer filter and its checkpoints; null unless the group is rolled back
  * @param rolledBackFrom the version of the newer filter; 0 unless the group is rolled back
  * @param passed the filters that ran after a rollback, each with the checkpoints that it reached
+ * @param replay the saved filter, and the checkpoints before which a still newer filter receives
+ *     only the events that the saved filter selects; null for no such limit
  */
-record FilterHistory(@Nullable Group saved, long rolledBackFrom, List<Group> passed) {
-    static final FilterHistory NONE = new FilterHistory(null, 0, List.of());
+record FilterHistory(
+        @Nullable Group saved, long rolledBackFrom, List<Group> passed, @Nullable Group replay) {
+    static final FilterHistory NONE = new FilterHistory(null, 0, List.of(), null);
 
     /** Bounds the state. Forgetting a filter only delivers its events again. */
     private static final int MAX_PASSED = 3;
 
     /** Returns the history after another filter has replaced that of {@code outgoing}. */
     FilterHistory replacing(Group outgoing, long outgoingVersion, long version) {
-        Group progress =
-                new Group(
-                        outgoing.filter(),
-                        /* generation= */ 0,
-                        List.of(),
-                        outgoing.partitions().stream()
-                                .map(share -> new Share(share.next(), null, share.aside()))
-                                .toList());
+        Group progress = progressOf(outgoing.filter(), outgoing);
         if (saved == null) {
             return version < outgoingVersion
-                    ? new FilterHistory(progress, outgoingVersion, passed)
+                    ? new FilterHistory(progress, outgoingVersion, passed, replay)
                     : this;
         }
         List<Group> more =
                 new ArrayList<>(
                         passed.subList(Math.max(0, passed.size() + 1 - MAX_PASSED), passed.size()));
         more.add(progress);
-        return new FilterHistory(saved, rolledBackFrom, more).reaching(version);
+        // A limit would lose the events that only a filter in between selects.
+        boolean limitsReplay = version > rolledBackFrom && passed.isEmpty();
+        Group limit = limitsReplay ? progressOf(saved.filter(), outgoing) : replay;
+        return new FilterHistory(saved, rolledBackFrom, more, limit).reaching(version);
     }
 
     /** Ends the rollback if a filter version is at least that of the newer filter. */
     FilterHistory reaching(long version) {
-        return version >= rolledBackFrom ? new FilterHistory(null, 0, passed) : this;
+        return version >= rolledBackFrom ? new FilterHistory(null, 0, passed, replay) : this;
     }
 
     /** Returns a group without members to the saved checkpoints, if there are any. */
@@ -74,24 +73,39 @@ record FilterHistory(@Nullable Group saved, long rolledBackFrom, List<Group> pas
         return group.withShares(shares);
     }
 
-    /** Returns true if a member has acknowledged the event under an earlier filter. */
+    /** Returns the history of an import, in which all filters start at the group's checkpoints. */
+    FilterHistory movedTo(Group group) {
+        return saved == null
+                ? NONE
+                : new FilterHistory(
+                        progressOf(saved.filter(), group), rolledBackFrom, List.of(), null);
+    }
+
+    /** Returns true if an earlier filter has handled the event, or the replay excludes it. */
     boolean hasHandled(EventView event) {
         for (Group earlier : passed) {
-            Share share = earlier.partitions().get(event.partitionId());
-            if (event.partitionSequence() < share.next()) {
-                String stream = streamIdOf(event).toString();
-                List<String> names = earlier.filter().names();
-                // Which system streams a filter selects also depends on the kind of member.
-                if (SystemStreamKind.of(stream) == null
-                        && stream.startsWith(earlier.filter().streamPrefix())
-                        && (names.isEmpty()
-                                || names.contains(new String(event.storedName(), UTF_8)))
-                        && !share.isOpen(stream, event.partitionSequence())) {
-                    return true;
-                }
+            if (hasPassed(earlier, event) && selects(earlier.filter(), event)) {
+                return true;
             }
         }
-        return false;
+        return replay != null && hasPassed(replay, event) && !selects(replay.filter(), event);
+    }
+
+    private static boolean hasPassed(Group earlier, EventView event) {
+        Share share = earlier.partitions().get(event.partitionId());
+        if (event.partitionSequence() >= share.next()) {
+            return false;
+        }
+        String stream = streamIdOf(event).toString();
+        // Which system streams a filter selects also depends on the kind of member.
+        return SystemStreamKind.of(stream) == null
+                && !share.isOpen(stream, event.partitionSequence());
+    }
+
+    private static boolean selects(Group.Filter filter, EventView event) {
+        return streamIdOf(event).toString().startsWith(filter.streamPrefix())
+                && (filter.names().isEmpty()
+                        || filter.names().contains(new String(event.storedName(), UTF_8)));
     }
 
     /** Forgets the filters whose checkpoints the group has reached. */
@@ -99,7 +113,20 @@ record FilterHistory(@Nullable Group saved, long rolledBackFrom, List<Group> pas
         return saved != null
                 ? this
                 : new FilterHistory(
-                        null, 0, passed.stream().filter(each -> isAhead(each, group)).toList());
+                        null,
+                        0,
+                        passed.stream().filter(each -> isAhead(each, group)).toList(),
+                        replay != null && isAhead(replay, group) ? replay : null);
+    }
+
+    private static Group progressOf(Group.Filter filter, Group group) {
+        return new Group(
+                filter,
+                /* generation= */ 0,
+                List.of(),
+                group.partitions().stream()
+                        .map(share -> new Share(share.next(), null, share.aside()))
+                        .toList());
     }
 
     private static boolean isAhead(Group earlier, Group group) {

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies the filter and the token of a joining member to a group, within a change of the stream.
  */
-record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness) {
+record GroupAdmission(
+        GroupStateStream stream, MemberLivenessChecker liveness, RejectionReasons reasons) {
     /** Returns the stored member of the same polling consumer, or null. */
     static @Nullable Member namesakeOf(GroupMember member, Group group) {
         return member instanceof NamedMember ? NamedMember.find(member.name(), group) : null;
@@ -70,6 +71,7 @@ record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness) {
                 new RejectionApplier(
                         before, acknowledged, stream.options(), System.currentTimeMillis());
         Group next = applier.apply(events, restarts);
+        reasons.add(stream.streamId(), applier.reasons(), stream.options().notes().keySet());
         stream.setOptions(applier.options());
         return next;
     }

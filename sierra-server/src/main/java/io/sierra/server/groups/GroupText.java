@@ -66,10 +66,14 @@ public final class GroupText {
         return write(group, GroupOptions.DEFAULT);
     }
 
-    /** Encodes a group with those options of another stored state that refer to no position. */
+    /**
+     * Encodes a group with those options of another stored state that refer to no position. A
+     * rollback continues, with the newer filter at the group's checkpoints.
+     */
     @Internal
     public static byte[] write(Group group, byte[] original) throws IOException {
-        return write(group, readOptions(original).withNotes(Map.of()).with(FilterHistory.NONE));
+        GroupOptions options = readOptions(original);
+        return write(group, options.withNotes(Map.of()).with(options.history().movedTo(group)));
     }
 
     /**
@@ -148,12 +152,14 @@ public final class GroupText {
                                 .put("sequence", note.sequence())
                                 .put("deliveries", note.deliveries())
                                 .put("retry_at", note.retryAtMillis())
-                                .put("exhausted", note.isExhausted())
-                                .put("reason", note.encryptedReason()));
+                                .put("exhausted", note.isExhausted()));
         FilterHistory history = options.history();
         if (history.saved() != null) {
             out.put("rolled_back_from", history.rolledBackFrom())
                     .set("saved", toJson(history.saved()));
+        }
+        if (history.replay() != null) {
+            out.set("replay", toJson(history.replay()));
         }
         history.passed().forEach(each -> out.withArrayProperty("passed").add(toJson(each)));
     }
@@ -226,8 +232,7 @@ public final class GroupText {
                                         note.path("sequence").asLong(),
                                         note.path("deliveries").asInt(),
                                         note.path("retry_at").asLong(),
-                                        note.path("exhausted").asBoolean(),
-                                        note.path("reason").asText())));
+                                        note.path("exhausted").asBoolean())));
         List<Group> passed = new ArrayList<>();
         for (JsonNode each : options.path("passed")) {
             passed.add(readChecked(each));
@@ -243,7 +248,8 @@ public final class GroupText {
                 new FilterHistory(
                         options.has("saved") ? readChecked(options.get("saved")) : null,
                         options.path("rolled_back_from").asLong(),
-                        passed));
+                        passed,
+                        options.has("replay") ? readChecked(options.get("replay")) : null));
     }
 
     private static Group read(JsonNode root) throws IOException {

@@ -68,6 +68,7 @@ public final class Groups implements AutoCloseable {
     private final MemberLivenessChecker liveness;
     private final Duration memberTimeout;
     private final StateBudget budget;
+    private final RejectionReasons reasons = new RejectionReasons();
 
     /**
      * The groups with members on this node, by name. Both joining and ending a group's thread use
@@ -228,7 +229,8 @@ public final class Groups implements AutoCloseable {
                         new GroupStateStream(node, streamOf(name)),
                         liveness,
                         memberTimeout,
-                        new GroupMemory(budget, partitions()));
+                        new GroupMemory(budget, partitions()),
+                        reasons);
         threads.execute(() -> runGroup(name, group));
         return group;
     }
@@ -353,8 +355,22 @@ public final class Groups implements AutoCloseable {
      */
     public int giveOutAgain(String name, @Nullable StreamId streamId, boolean skips)
             throws GroupException, IOException {
-        Predicate<AsideStream> isChosen =
-                aside -> streamId == null || aside.id().equals(streamId.toString());
+        return redeliver(
+                name, aside -> streamId == null || aside.id().equals(streamId.toString()), skips);
+    }
+
+    /** Skips the parked event of a stream only if it has this version. Returns 0 otherwise. */
+    @Internal
+    public int skip(String name, StreamId streamId, long version)
+            throws GroupException, IOException {
+        return redeliver(
+                name,
+                aside -> aside.id().equals(streamId.toString()) && aside.version() == version,
+                /* skips= */ true);
+    }
+
+    private int redeliver(String name, Predicate<AsideStream> isChosen, boolean skips)
+            throws GroupException, IOException {
         int[] count = {0};
         existing(name)
                 .change(group -> {
@@ -433,7 +449,10 @@ public final class Groups implements AutoCloseable {
                         visitor.accept(
                                 status,
                                 events.reportOf(
-                                        status.group(), options, System.currentTimeMillis())));
+                                        status.group(),
+                                        options,
+                                        reasons.of(streamOf(status.name())),
+                                        System.currentTimeMillis())));
     }
 
     /** Like {@link #forEach}, but only for groups stored on this node. */

@@ -59,6 +59,9 @@ final class LocalGroupCoordinator {
      */
     private static final long FAILURE_REPORT_MILLIS = 3 * POLL_INTERVAL_MILLIS;
 
+    /** The number of deliveries at which a delayed event is logged. */
+    private static final int LOGGED_DELIVERIES = 5;
+
     private final GroupStateStream stream;
     private final GroupAdmission admission;
     private final MemberLivenessChecker liveness;
@@ -107,11 +110,12 @@ final class LocalGroupCoordinator {
             GroupStateStream stream,
             MemberLivenessChecker liveness,
             Duration memberTimeout,
-            GroupMemory memory) {
+            GroupMemory memory,
+            RejectionReasons reasons) {
         this.memory = memory;
         this.timeout = new MemberTimeoutDetector(memberTimeout, System.nanoTime());
         this.stream = stream;
-        this.admission = new GroupAdmission(stream, liveness);
+        this.admission = new GroupAdmission(stream, liveness, reasons);
         this.liveness = liveness;
         this.scheduler = new ParkedStreamScheduler(stream.node());
     }
@@ -236,7 +240,7 @@ final class LocalGroupCoordinator {
         List<RejectedEvent> rejected = new ArrayList<>();
         if (member instanceof NamedMember named) {
             for (Rejection rejection : named.rejections()) {
-                rejected.add(RejectedEvent.read(rejection, stream.node()));
+                rejected.add(RejectedEvent.readIfAvailable(rejection, stream.node()));
             }
         }
         leaving.put(member.id(), member); // a failed append may still have been stored
@@ -428,6 +432,16 @@ final class LocalGroupCoordinator {
                                         : "a member rejected",
                                 aside.version(),
                                 aside.id());
+                    } else if (unlogged.contains(aside)
+                            && note != null
+                            && note.deliveries() == LOGGED_DELIVERIES) {
+                        LOG.warn(
+                                "{}: members have rejected version {} of stream {} {} times; the"
+                                        + " stream stays delayed until the event succeeds",
+                                stream.streamId(),
+                                aside.version(),
+                                aside.id(),
+                                LOGGED_DELIVERIES);
                     }
                 }
             }

@@ -18,6 +18,8 @@ import java.util.function.IntPredicate;
 final class ParkedStreamScheduler {
     private static final long DELETION_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    private static final long UNREADABLE = Long.MIN_VALUE;
+
     private final Node node;
 
     /** For each parked event that was found, the version of its partition's last tombstone then. */
@@ -52,9 +54,10 @@ final class ParkedStreamScheduler {
                     }
                     String key = RejectionNote.keyOf(id, stream);
                     Long last = tombstones.computeIfAbsent(id, this::lastTombstone);
-                    // Reading the event every second would keep cold storage busy.
+                    // Reading the event every second would keep cold storage busy. It is read at
+                    // least once, because a repair removes events without a tombstone.
                     boolean isDeleted =
-                            last >= 0
+                            last != UNREADABLE
                                     && !last.equals(found.get(key))
                                     && events.isDeleted(id, stream);
                     if (!isDeleted && events.isReadable(id)) {
@@ -67,14 +70,14 @@ final class ParkedStreamScheduler {
         return next;
     }
 
-    /** Returns -1 if the partition has no tombstone, or cannot be read at present. */
+    /** Returns -1 if the partition has no tombstone, or {@link #UNREADABLE}. */
     private long lastTombstone(int partitionId) {
         EventReader reader = node.reader().withoutRetries();
         try {
             return reader.streamVersion(
                     Erasure.STREAM, Erasure.keyOf(partitionId), reader.watermark(partitionId));
         } catch (IOException _) {
-            return -1;
+            return UNREADABLE;
         }
     }
 }

@@ -13,15 +13,23 @@ import org.jspecify.annotations.Nullable;
 /**
  * A rejection, with what the group needs from its event.
  *
- * @param event null if the event has been deleted since its delivery
+ * @param event null if the event has been deleted since its delivery, or is unreadable
  */
-record RejectedEvent(
-        Rejection request, Unacknowledged.@Nullable Event event, String encryptedReason) {
+record RejectedEvent(Rejection request, Unacknowledged.@Nullable Event event) {
+    /** Like {@link #read}, but an unavailable partition only makes its page be delivered again. */
+    static RejectedEvent readIfAvailable(Rejection request, Node node) {
+        try {
+            return read(request, node);
+        } catch (GroupException | IOException _) {
+            return new RejectedEvent(request, /* event= */ null);
+        }
+    }
+
     /** Reads the event. May block. */
     static RejectedEvent read(Rejection request, Node node) throws GroupException, IOException {
         int id = request.partitionId();
         long sequence = request.sequence();
-        EventReader reader = node.reader();
+        EventReader reader = node.reader().withoutRetries();
         if (sequence >= reader.watermark(id)) {
             GroupStateStream.awaitLatest(node, id);
         }
@@ -37,8 +45,7 @@ record RejectedEvent(
                                                 id,
                                                 sequence,
                                                 streamIdOf(event).toString(),
-                                                event.streamVersion()),
-                                        ReasonCipher.encrypt(request.reason(), event)))
-                .orElse(new RejectedEvent(request, /* event= */ null, ""));
+                                                event.streamVersion())))
+                .orElse(new RejectedEvent(request, /* event= */ null));
     }
 }

@@ -19,6 +19,7 @@ final class RejectionApplier {
     private final Group before;
     private final List<Share> shares;
     private final Map<String, RejectionNote> notes;
+    private final Map<String, String> reasons = new HashMap<>();
     private final GroupOptions options;
     private final long nowMillis;
 
@@ -56,6 +57,11 @@ final class RejectionApplier {
     /** Returns the options to store with the result of {@link #apply}. */
     GroupOptions options() {
         return options.withNotes(notes);
+    }
+
+    /** Returns the reasons of the rejections that {@link #apply} has applied, by note key. */
+    Map<String, String> reasons() {
+        return reasons;
     }
 
     private Share with(RejectedEvent rejected, boolean restarts) {
@@ -98,9 +104,9 @@ final class RejectionApplier {
         // Receipts tell two parkings of a stream apart by their times.
         long atMillis = previous == null ? nowMillis : Math.max(nowMillis, previous.atMillis() + 1);
         SetAside aside = share.aside().with(event, atMillis);
-        notes.put(
-                RejectionNote.keyOf(id, aside.streams().getLast()),
-                noteOf(rejected, deliveries, backoff));
+        String key = RejectionNote.keyOf(id, aside.streams().getLast());
+        notes.put(key, noteOf(rejected, deliveries, backoff));
+        reasons.put(key, rejected.request().reason());
         Share parked = new Share(share.next(), share.owner(), aside);
         return restarts ? parked.restarted() : parked;
     }
@@ -115,11 +121,6 @@ final class RejectionApplier {
                 isExhausted || delay == Rejection.PARK
                         ? 0
                         : nowMillis + (delay == Rejection.BACKOFF ? backoffMillis : delay);
-        return new RejectionNote(
-                rejected.request().sequence(),
-                deliveries,
-                retryAt,
-                isExhausted,
-                rejected.encryptedReason());
+        return new RejectionNote(rejected.request().sequence(), deliveries, retryAt, isExhausted);
     }
 }

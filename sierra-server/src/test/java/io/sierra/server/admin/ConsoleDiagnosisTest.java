@@ -15,6 +15,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -116,6 +117,16 @@ final class ConsoleDiagnosisTest {
         browser.click(PARKED + " .skip");
         browser.click("dialog button.main");
         browser.await("main:has([hidden] > " + PARKED + ") h1", "Consumers");
+    }
+
+    @Test
+    void skip_ofAnEventThatIsNoLongerParked_saysSo() throws IOException {
+        browser.open(server.page() + "#/consumers");
+        browser.await(PARKED, "Skip");
+        browser.click(PARKED + " .skip");
+        client.call("EGROUP", "billing", "RETRY");
+        browser.click("dialog button.main");
+        browser.await("dialog", "Nothing was skipped");
     }
 
     @ParameterizedTest

@@ -129,6 +129,25 @@ class GroupCorruptionTest {
     }
 
     @Test
+    void rejectionInAnOfflinePartition_doesNotFailThePoll() throws Exception {
+        String token;
+        try (RealServer server = RealServer.withSmallSegmentsIn(directory);
+                RespClient client = server.connect()) {
+            fill(client, 0);
+            token = RespReply.parse(client.call("EFEED", "GROUP", "g", "a")).get("token").text();
+        }
+        flipBit(directory);
+
+        try (RealServer server = RealServer.withSmallSegmentsIn(directory);
+                RespClient client = server.connect()) {
+            client.call("HELLO", "3");
+            String poll = "EFEED GROUP g a ACK %s REJECT %d 0 bad".formatted(token, corrupt);
+            RespReply page = RespReply.parse(client.call(poll.split(" ")));
+            assertThat(page.isError()).as("%s", page).isFalse();
+        }
+    }
+
+    @Test
     void newGroup_doesNotStartAtTheUnknownEndOfAnOfflinePartition() throws Exception {
         try (RealServer server = RealServer.withSmallSegmentsIn(directory);
                 RespClient client = server.connect()) {

@@ -18,6 +18,7 @@ import io.sierra.server.internal.StateBudget;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -66,6 +67,9 @@ final class LocalGroupCoordinatorTest {
     /** True to simulate a node without a replica of any partition. */
     private boolean isRemote;
 
+    /** True to simulate a repair that has removed the only event of each partition. */
+    private boolean isRepaired;
+
     /** The cluster that the node reports; null for a single node. */
     private @Nullable ClusterStatus cluster;
 
@@ -87,6 +91,9 @@ final class LocalGroupCoordinatorTest {
                                     if (method.getName().equals("reader") && isRemote) {
                                         return remoteReader();
                                     }
+                                    if (method.getName().equals("reader") && isRepaired) {
+                                        return repairedReader();
+                                    }
                                     try {
                                         return method.invoke(store, arguments);
                                     } catch (InvocationTargetException e) {
@@ -98,7 +105,8 @@ final class LocalGroupCoordinatorTest {
                         stream(),
                         new MemberLivenessChecker(node),
                         Duration.ofNanos(1),
-                        new GroupMemory(budget, store.partitioning().partitionCount()));
+                        new GroupMemory(budget, store.partitioning().partitionCount()),
+                        new RejectionReasons());
     }
 
     /** Returns a working reader that reports all partitions as remote. */
@@ -111,6 +119,20 @@ final class LocalGroupCoordinatorTest {
                                 switch (method.getName()) {
                                     case "isNear" -> false;
                                     case "nearby" -> reader;
+                                    default -> method.invoke(store.reader(), arguments);
+                                });
+    }
+
+    private EventReader repairedReader() {
+        return (EventReader)
+                Proxy.newProxyInstance(
+                        getClass().getClassLoader(),
+                        new Class<?>[] {EventReader.class},
+                        (reader, method, arguments) ->
+                                switch (method.getName()) {
+                                    case "withoutRetries" -> reader;
+                                    case "watermark" -> 1L;
+                                    case "scanPartition" -> ScanRange.NO_MORE;
                                     default -> method.invoke(store.reader(), arguments);
                                 });
     }
@@ -146,6 +168,20 @@ final class LocalGroupCoordinatorTest {
 
     private void join(GroupMember member) throws Exception {
         group.join(member, () -> new long[store.partitioning().partitionCount()]);
+    }
+
+    @Test
+    void parkedEventThatIsLostWithoutATombstone_releasesItsStream() {
+        isRepaired = true;
+        AsideStream lost = new AsideStream("s", 0, 0, 0, AsideStream.State.WAITING);
+        Group.Share share = new Group.Share(1, POLLER, new SetAside(0, 0, 0, 0, List.of(lost)));
+        Group parked = new Group(ALL, 0, List.of(), List.of(share));
+
+        Group next =
+                new ParkedStreamScheduler(node)
+                        .withDue(parked, GroupOptions.DEFAULT, Set.of(POLLER));
+
+        assertThat(next.waiting()).isEmpty();
     }
 
     /** A group member whose checkpoints the test sets. */

@@ -73,6 +73,9 @@ final class GroupPoll extends FeedReply {
 
     private Claim attachOrJoin(Poller poller) {
         CompletableFuture<@Nullable RefusedException> join = new CompletableFuture<>();
+        if (registry.members().get(key) instanceof PollingMember known) {
+            known.requireInPage(arguments.rejections(), arguments.ack());
+        }
         // Rejections need a join, which stores them together with the acknowledgement.
         if (arguments.rejections().isEmpty()
                 && registry.members().get(key) instanceof PollingMember known

@@ -142,6 +142,19 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         return true;
     }
 
+    /** Throws if the token acknowledges this member's page, and the page lacks a rejected event. */
+    synchronized void requireInPage(List<Rejection> rejected, @Nullable GroupToken ack) {
+        if (!rejected.isEmpty()
+                && ack != null
+                && ack.member().equals(id)
+                && ack.cursor() == cursor) {
+            Rejection unsent = tracker.findUnsent(rejected);
+            if (unsent != null) {
+                throw new RefusedException(new Failure.InvalidArgument(unsent.notInPage()));
+            }
+        }
+    }
+
     /**
      * Returns the partitions to read.
      *

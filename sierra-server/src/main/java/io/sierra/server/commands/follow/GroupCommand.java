@@ -15,9 +15,9 @@ import java.util.List;
 
 /**
  * {@code EGROUP <name> <FROM …|DELETE>}: moves the checkpoints of a consumer group, or deletes it.
- * {@code EGROUP <name> <MAXDELIVERIES n [BACKOFF ms]|RETRY [stream]|SKIP stream>}: configures when
- * events are parked, or resumes parked streams. {@code EGROUP <name> EXTEND <consumer> <ms>}: gives
- * a polling member more time.
+ * {@code EGROUP <name> <MAXDELIVERIES n [BACKOFF ms]|RETRY [stream]|SKIP stream [VERSION n]>}:
+ * configures when events are parked, or resumes parked streams. {@code EGROUP <name> EXTEND
+ * <consumer> <ms>}: gives a polling member more time.
  */
 public final class GroupCommand implements ServerCommand {
     /** A limit of 1 would park events whenever a member stops for an unrelated reason. */
@@ -78,10 +78,17 @@ public final class GroupCommand implements ServerCommand {
         boolean skips = words.takeKeyword("SKIP");
         if (skips || words.takeKeyword("RETRY")) {
             StreamId stream = skips || !words.atEnd() ? words.takeStreamId("stream id") : null;
+            Long version =
+                    skips && words.takeKeyword("VERSION")
+                            ? words.takeNumber("stream version after VERSION")
+                            : null;
             words.requireEnd();
             BlockingOperation work =
                     groups -> {
-                        int count = groups.giveOutAgain(name, stream, skips);
+                        int count =
+                                stream != null && version != null
+                                        ? groups.skip(name, stream, version)
+                                        : groups.giveOutAgain(name, stream, skips);
                         return () -> client.connection().reply().integer(count);
                     };
             return new Request.Now(() -> begin(name, work, client), client::hasRequestsUnderWay);

@@ -2,6 +2,7 @@ package io.sierra.server.commands.internal;
 
 import io.sierra.cluster.subscription.Positions;
 import io.sierra.server.groups.Unacknowledged;
+import io.sierra.server.groups.internal.Rejection;
 import io.sierra.storage.read.EventView;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -14,6 +15,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.agrona.ExpandableArrayBuffer;
 import org.agrona.collections.LongArrayQueue;
+import org.agrona.collections.LongHashSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -211,7 +213,7 @@ public final class InFlightTracker {
         if (unacknowledged.isEmpty()) {
             beginWait();
         }
-        unacknowledged.addLong(((long) partitionId << SEQUENCE_BITS) | sequence);
+        unacknowledged.addLong(eventOf(partitionId, sequence));
         partition.inFlight++;
         partition.next = sequence + 1;
         nextCursor = cursor + 1;
@@ -295,6 +297,24 @@ public final class InFlightTracker {
         }
         long firstCursor = partitionOf(unacknowledged.peekLong()).firstCursor;
         return (cursor < firstCursor ? firstCursor : nextCursor) - 1;
+    }
+
+    /**
+     * Returns a rejection whose event is not in flight; null if none, or if nothing is in flight.
+     */
+    public synchronized @Nullable Rejection findUnsent(List<Rejection> rejections) {
+        LongHashSet sent = new LongHashSet();
+        unacknowledged.forEachLong(sent::add);
+        return rejections.stream()
+                .filter(each ->
+                        !sent.isEmpty()
+                                && !sent.contains(eventOf(each.partitionId(), each.sequence())))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static long eventOf(int partitionId, long sequence) {
+        return ((long) partitionId << SEQUENCE_BITS) | sequence;
     }
 
     private PartitionProgress partitionOf(long event) {

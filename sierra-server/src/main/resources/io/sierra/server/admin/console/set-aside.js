@@ -11,7 +11,7 @@ const COLUMNS = ['Group', 'Event', 'Reason', ['Deliveries'], 'Next attempt'];
 const CAUSES = {
     unacknowledged: 'Not acknowledged: the member crashed, timed out or polled without ACK.',
     parked_limit: 'Rejected while the group has the maximum number of parked streams.',
-    rejected: 'Rejected. The reason is erased or unavailable.',
+    rejected: 'Rejected. The reason is erased, or was sent to another node or before a restart.',
 };
 
 /** The parked streams of consumer groups, each with buttons to redeliver or skip its poison event. */
@@ -43,7 +43,12 @@ export class SetAside {
     #askToSkip(group, stream, version) {
         const effect = element('p', {}, 'The group ', named(group), ` will never receive version ${count(version)} of the stream `,
             named(stream), '. It continues with the later events of the stream.');
-        new Question([effect], () => this.#session.call('EGROUP', group, 'SKIP', stream)).show('Skip this event?', 'Skip event');
+        const skip = async () => {
+            if (Number(await this.#session.call('EGROUP', group, 'SKIP', stream, 'VERSION', version)) === 0) {
+                throw new Error('Nothing was skipped: this event is being redelivered, or is no longer parked.');
+            }
+        };
+        new Question([effect], skip).show('Skip this event?', 'Skip event');
     }
 }
 

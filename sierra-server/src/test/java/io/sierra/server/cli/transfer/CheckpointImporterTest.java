@@ -152,6 +152,31 @@ final class CheckpointImporterTest {
         assertThat(states(PROCESSOR)).endsWith("used");
     }
 
+    @Test
+    void rolledBackGroup_keepsTheEventsOfItsNewerFilter() throws IOException {
+        String older = "EFEED GROUP g w NAMES 1 Placed";
+        String newer = "EFEED GROUP g w NAMES 2 Placed Paid FILTERVERSION 1";
+        ask(newer.split(" "));
+        append(ORDER, "Paid", "");
+        append(ORDER, "Placed", "");
+        pollAndAcknowledge(older);
+        exportAndResetServer();
+
+        CommandLineResult run = run("import", "--unfinished=START");
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        pollAndAcknowledge(older);
+
+        assertThat(ask(newer.split(" ")).events())
+                .extracting(event -> event.get("event_name").text())
+                .containsExactly("Paid");
+    }
+
+    private void pollAndAcknowledge(String poll) throws IOException {
+        String token = ask(poll.split(" ")).get("token").text();
+        // The member stays on this node, so the next filter's join stores its progress.
+        assertThat(ask((poll + " ACK " + token).split(" ")).events()).isEmpty();
+    }
+
     /** A group counts as caught up if its filter excludes all unprocessed events. */
     @Test
     void caughtUpGroup_resumesAfterImportedEvents() throws IOException {

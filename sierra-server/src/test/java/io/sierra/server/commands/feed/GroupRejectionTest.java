@@ -97,12 +97,13 @@ final class GroupRejectionTest {
                                 .names())
                 .containsExactly("x2");
         a.poll(client);
+        assertThat(textOf(listed("set_aside").getFirst().get("reason"))).isEqualTo("größe fehlt");
         stop();
         start();
 
         RespReply parked = listed("set_aside").getFirst();
         assertThat(textOf(parked.get("event_name"))).isEqualTo("客0");
-        assertThat(textOf(parked.get("reason"))).isEqualTo("größe fehlt");
+        assertThat(parked.map()).doesNotContainKey("reason");
         assertThat(parked.get("deliveries").number()).isEqualTo(1);
         assertThat(parked.get("next_attempt").number() - parked.get("time").number())
                 .isEqualTo(HOUR);
@@ -131,6 +132,31 @@ final class GroupRejectionTest {
         assertThat(parked.map()).doesNotContainKey("next_attempt");
         client.run("EGROUP", "g", "SKIP", "x");
         assertThat(next().names()).containsExactly("x1");
+    }
+
+    @Test
+    void skipWithAVersion_skipsNoOtherEvent() throws IOException {
+        append("x0", "x1", "x2");
+        a.poll(client, reject(a.poll(client).events().get(1), "bad", "PARK"));
+
+        assertThat(client.run("EGROUP", "g", "SKIP", "x", "VERSION", 0).number()).isZero();
+        assertThat(client.error("EGROUP", "g", "SKIP", "x", "VERSION", "größe"))
+                .contains("stream version");
+        assertThat(client.run("EGROUP", "g", "SKIP", "x", "VERSION", 1).number()).isEqualTo(1);
+        assertThat(next().names()).containsExactly("x2");
+    }
+
+    @Test
+    void rejectionOfAnEventBeforeThePage_isAnError() throws IOException {
+        append("y0");
+        a.poll(client);
+        append("x0");
+        JsonNode event = a.poll(client).events().getFirst();
+
+        assertThat(client.error(a.command("REJECT", 0, event.get("stream_version"), "bad")))
+                .contains("names no event of the page");
+        a.poll(client, reject(event, "bad", "PARK"));
+        assertThat(listed("set_aside").getFirst().get("stream_id").text()).isEqualTo("x");
     }
 
     @Test
@@ -182,7 +208,7 @@ final class GroupRejectionTest {
     }
 
     @Test
-    void reason_isTruncated_isStoredOnlyEncrypted_andIsErasedWithItsEvent() throws IOException {
+    void reason_isTruncated_isNeverStored_andIsErasedWithItsEvent() throws IOException {
         client.run("CONFIG", "SET", "slowlog-log-slower-than", 0);
         append("x0");
         a.poll(
@@ -196,7 +222,7 @@ final class GroupRejectionTest {
                 .isEqualTo("ann@example.org " + "ö".repeat(120));
         assertThat(client.run("ESCAN", "$group-g", "-", "+").toString())
                 .contains("rejections")
-                .doesNotContain("ann@");
+                .doesNotContain("ann@", "reason");
         assertThat(client.run("SLOWLOG", "GET", 100).toString())
                 .contains("REJECT")
                 .doesNotContain("ann@");
@@ -313,7 +339,28 @@ final class GroupRejectionTest {
         assertThat(group(client).get("filter").map()).doesNotContainKey("rolled_back_from");
     }
 
-    private List<String> runRelease(Object[] filter) throws Exception {
+    @Test
+    void laterFilter_receivesOnlyWhatTheRollbackMissed() throws Exception {
+        runRelease("NAMES", 2, "Placed", "Paid", "FILTERVERSION", 2);
+        client.append("s", "Paid", "Sent", "Placed");
+        assertThat(runRelease("NAMES", 1, "Placed")).containsExactly("Placed");
+        client.append("s", "Sent");
+
+        assertThat(runRelease("NAMES", 3, "Placed", "Paid", "Sent", "FILTERVERSION", 3))
+                .containsExactly("Paid", "Sent");
+    }
+
+    @Test
+    void olderFilterWithAHigherVersion_abandonsTheRollback() throws Exception {
+        runRelease("NAMES", 2, "Placed", "Paid", "FILTERVERSION", 2);
+        client.append("s", "Paid", "Placed");
+        runRelease("NAMES", 1, "Placed");
+        runRelease("NAMES", 1, "Placed", "FILTERVERSION", 3);
+
+        assertThat(runRelease("NAMES", 2, "Placed", "Paid", "FILTERVERSION", 4)).isEmpty();
+    }
+
+    private List<String> runRelease(Object... filter) throws Exception {
         List<String> names = a.poll(client, filter).names();
         a.poll(client, Stream.concat(Stream.of(filter), Stream.of("LEAVE")).toArray());
         awaitMembers(client);
