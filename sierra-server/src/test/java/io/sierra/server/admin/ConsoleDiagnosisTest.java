@@ -7,6 +7,7 @@ import io.sierra.server.testing.HeadlessBrowser;
 import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
+import io.sierra.testing.LongRunningTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -129,9 +130,18 @@ final class ConsoleDiagnosisTest {
         browser.await("dialog", "Nothing was skipped");
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1400, 390})
-    void everyControl_receivesAMouseClick(int width) {
+    @Test
+    void everyControl_receivesAMouseClick_onAPhone() {
+        clickEveryControl(390);
+    }
+
+    @Test
+    @LongRunningTest
+    void everyControl_receivesAMouseClick_onADesktop() {
+        clickEveryControl(1400);
+    }
+
+    private void clickEveryControl(int width) {
         browser.look(width, 844, /* isDark= */ false);
         clickAll("streams", ".streams:has(a.row):has(.append:not([hidden])) .upkeep", "behind", "");
         String stream =
