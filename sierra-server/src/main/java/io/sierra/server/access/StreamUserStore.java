@@ -1,5 +1,6 @@
 package io.sierra.server.access;
 
+import static io.sierra.server.text.internal.ExceptionText.withoutClassNames;
 import static io.sierra.storage.read.internal.EventViews.nameOf;
 import static io.sierra.storage.read.internal.EventViews.payloadOf;
 
@@ -171,7 +172,9 @@ final class StreamUserStore implements UserStore {
             // Not logged: every reader of this partition gets the same error anyway.
         } catch (IOException | RuntimeException e) {
             if (!hasWarned && !poller.isStopped()) {
-                LOG.warn("cannot read changes to the user accounts: {}", e.toString());
+                LOG.warn(
+                        "cannot read changes to the user accounts: {}",
+                        withoutClassNames(e.toString()));
             }
             hasWarned = true;
         }
@@ -261,7 +264,10 @@ final class StreamUserStore implements UserStore {
             publish();
             loaded.countDown();
         } catch (IOException | RuleException e) {
-            LOG.warn("ignoring the cached user accounts in {}: {}", cacheFile, e.toString());
+            LOG.warn(
+                    "ignoring the cached user accounts in {}: {}",
+                    cacheFile,
+                    withoutClassNames(e.toString()));
         }
         users = lines.defaultUsers(); // the stream is replayed from its start
     }
@@ -280,7 +286,10 @@ final class StreamUserStore implements UserStore {
                 PrivateFileWriter.write(cacheFile, text);
             }
         } catch (IOException e) {
-            LOG.warn("cannot write the cached user accounts to {}: {}", cacheFile, e.toString());
+            LOG.warn(
+                    "cannot write the cached user accounts to {}: {}",
+                    cacheFile,
+                    withoutClassNames(e.toString()));
         }
     }
 
