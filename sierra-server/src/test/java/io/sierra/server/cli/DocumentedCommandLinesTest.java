@@ -43,6 +43,9 @@ final class DocumentedCommandLinesTest {
     /** A command in prose, which may omit required arguments. */
     private static final Pattern MENTION = Pattern.compile("(?<=`)(?:bin/)?sierradb\\s+([^`]*)`");
 
+    /** A command of another program that has options with the same names. */
+    private static final Pattern OTHER_PROGRAM = Pattern.compile("\\baws [^`\n|;&)]*");
+
     private static final Pattern END = Pattern.compile("(^| )[<>|&#].*|;.*|`.*");
     private static final Pattern WORD = Pattern.compile("(?:\"[^\"]*\"|'[^']*'|\\S)+");
     private static final Pattern PLACEHOLDER =
@@ -216,7 +219,8 @@ final class DocumentedCommandLinesTest {
                         "docker",
                         "config")) {
             for (Path file : filesIn(top, "(?!docs/examples/).*\\.(md|yml|yaml|toml|service)")) {
-                texts.put(file.toString(), Files.readString(file).replace("\\\n", " "));
+                String text = Files.readString(file).replace("\\\n", " ");
+                texts.put(file.toString(), OTHER_PROGRAM.matcher(text).replaceAll(""));
             }
         }
         for (String module : List.of("storage", "cluster", "server")) {
