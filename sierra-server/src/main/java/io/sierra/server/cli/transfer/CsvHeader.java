@@ -29,15 +29,19 @@ record CsvHeader(String above, String row) {
                     "several rows have the columns for stream and name; remove all rows above the"
                             + " header");
         }
-        return rows.isEmpty()
-                ? first
-                : new CsvHeader(
-                        head.split(
-                                        "(?<![^\r\n])"
-                                                + Pattern.quote(rows.getFirst())
-                                                + "(?![^\r\n])",
-                                        2)[0],
-                        rows.getFirst());
+        if (rows.isEmpty()) {
+            return first;
+        }
+        String row = rows.getFirst();
+        CsvHeader found =
+                new CsvHeader(
+                        head.split("(?<![^\r\n])" + Pattern.quote(row) + "(?![^\r\n])", 2)[0], row);
+        if (found.hasDataAbove(syntax)) {
+            throw new CommandFailedException(
+                    "a row above the header in line %d looks like an event; move the header to the first line, or remove the rows above it"
+                            .formatted(found.above.lines().count() + 1));
+        }
+        return found;
     }
 
     /** Returns a column's name, which is that of a field if only case and spaces differ. */
@@ -52,12 +56,28 @@ record CsvHeader(String above, String row) {
                 .orElseThrow();
     }
 
+    /** Returns true if a row above, other than a comment, has all columns, a stream and a name. */
+    private boolean hasDataAbove(LineSyntax syntax) {
+        List<String> fields = fields(syntax);
+        return above.replaceAll("\"[^\"]*\"", "quoted")
+                .lines()
+                .filter(line -> !line.startsWith("# "))
+                .map(line -> line.split("[" + separator() + "]", -1))
+                .anyMatch(cells ->
+                        cells.length >= fields.size()
+                                && !cells[fields.indexOf("stream")].isBlank()
+                                && !cells[fields.indexOf("name")].isBlank());
+    }
+
     private boolean hasRequiredColumns(LineSyntax syntax) {
+        return !row.replace("\"", "").matches("(?s)#.*:.*") // a comment that describes the columns
+                && fields(syntax).containsAll(List.of("stream", "name"));
+    }
+
+    private List<String> fields(LineSyntax syntax) {
         String text = new String(row.getBytes(ISO_8859_1), UTF_8).replace("\"", "");
-        return !text.matches("#.*:.*") // a comment that describes the columns
-                && Stream.of(text.split("[" + separator() + "]", -1))
-                        .map(cell -> syntax.fieldOf(columnOf(cell)))
-                        .toList()
-                        .containsAll(List.of("stream", "name"));
+        return Stream.of(text.split("[" + separator() + "]", -1))
+                .map(cell -> String.valueOf(syntax.fieldOf(columnOf(cell))))
+                .toList();
     }
 }

@@ -60,7 +60,9 @@ final class CsvReader implements RecordReader {
         in.skipNBytes(found.above().length());
         nextLineNumber += found.above().lines().count();
         if (!found.above().matches("\\s*(sep=.\\s*)?")) { // Excel names the separator
-            notes.accept("skipped the text above the header in line " + nextLineNumber);
+            notes.accept(
+                    "skipped %d lines above the header in line %d"
+                            .formatted(nextLineNumber - 1, nextLineNumber));
         }
         String first = found.row();
         char separator = found.separator();

@@ -75,8 +75,12 @@ record EventLine(
 
     /** Returns a command that reads as much of the stream's next event as a comparison needs. */
     List<Object> scanFrom(long version) {
+        return scanFrom(version, 1);
+    }
+
+    List<Object> scanFrom(long version, int count) {
         int bytes = Math.max(payload.length, metadata.length) + 1;
-        return StreamRef.of(this).command("ESCAN", version, "+", "COUNT", 1, "PREVIEW", bytes);
+        return StreamRef.of(this).command("ESCAN", version, "+", "COUNT", count, "PREVIEW", bytes);
     }
 
     /** Returns this event as an export would write it after erasure. */

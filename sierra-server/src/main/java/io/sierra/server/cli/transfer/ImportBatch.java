@@ -140,9 +140,9 @@ final class ImportBatch {
     }
 
     /** Sends all pending lines once; returns true if at least one was settled. */
-    boolean sendOnce(ReconnectingClient link) throws IOException {
+    boolean sendOnce(ReconnectingClient link, StreamEndGuard guard) throws IOException {
         List<Item> sent = pending;
-        List<RespValue> replies = send(link, sent);
+        List<RespValue> replies = send(link, sent, guard);
         List<Item> toRetry = new ArrayList<>();
         lastError = "";
         // A rejection may end the import, so count all stored events first.
@@ -173,8 +173,10 @@ final class ImportBatch {
         return fellBack || toRetry.size() < sent.size();
     }
 
-    private List<RespValue> send(ReconnectingClient link, List<Item> items) throws IOException {
+    private List<RespValue> send(ReconnectingClient link, List<Item> items, StreamEndGuard guard)
+            throws IOException {
         Map<StreamRef, Long> versions = currentVersions(link, items);
+        guard.check(items, versions, link);
         if (versionsBefore == null) {
             versionsBefore = Map.copyOf(versions);
         }

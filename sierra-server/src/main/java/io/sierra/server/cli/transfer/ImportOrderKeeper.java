@@ -70,7 +70,8 @@ final class ImportOrderKeeper {
                                 item.location(),
                                 item.event(),
                                 item.isAdjusted(),
-                                times.next(item.location(), item.event())))
+                                times.next(item.location(), item.event()),
+                                item.hasDerivedId()))
                 .toList();
     }
 

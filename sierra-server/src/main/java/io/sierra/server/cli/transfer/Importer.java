@@ -30,6 +30,7 @@ final class Importer implements AutoCloseable {
     private final KeyRule keyRule;
     private final ImportInput input;
     private final ImportPrescan prescan = new ImportPrescan();
+    private final StreamEndGuard guard;
     private final ReimportDetector reimports;
     private final SnapshotImporter snapshots;
     private final DeadlineImporter deadlines = new DeadlineImporter();
@@ -78,6 +79,7 @@ final class Importer implements AutoCloseable {
         this.keyRule = PartitionKeyMapper.detectKeyRule(link);
         this.input = input;
         this.order = new ImportOrderKeeper(link, keyRule, log);
+        this.guard = new StreamEndGuard(options, keyRule, prescan);
         this.reimports = new ReimportDetector(input.modifiedMillis());
         this.snapshots = new SnapshotImporter(prescan, reimports, options.renumbers());
         this.selector = newSelector(log::warn);
@@ -159,8 +161,7 @@ final class Importer implements AutoCloseable {
                         + 1;
         for (int slice : IntStream.range(0, slices).toArray()) {
             StoreVersionCheck check =
-                    new StoreVersionCheck(
-                            link, options, keyRule, log, evidence, prescan::markStored);
+                    new StoreVersionCheck(link, options, guard, log, evidence, prescan::markStored);
             try (EventFile file = input.open()) {
                 newSelector(_ -> {})
                         .forEachBatch(file, log, items -> check.compare(items, slice, slices));
@@ -339,7 +340,7 @@ final class Importer implements AutoCloseable {
     private void sendAll(ImportBatch batch) throws IOException {
         RetryBackoff backoff = link.newBackoff();
         while (!batch.isDone()) {
-            if (batch.sendOnce(link)) {
+            if (batch.sendOnce(link, guard)) {
                 backoff.onProgress();
             } else {
                 backoff.pause("appends", batch.lastError());
@@ -351,6 +352,7 @@ final class Importer implements AutoCloseable {
         // The versions of other stores may start at 1.
         renumbered += version + (line.isExported() ? 0 : 1) < line.streamVersion() ? 1 : 0;
         displaced += options.checksVersionOf(line) && version > line.streamVersion() ? 1 : 0;
+        guard.onStored(line, version);
         snapshots.onStored(line, version);
         if (isErasureTarget(line)) {
             selector.erasureImporter().onStored(line, version);

@@ -1,7 +1,6 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.protocol.id.KeyRule;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,21 +21,22 @@ import org.agrona.collections.Long2ObjectHashMap;
  */
 final class StoreVersionCheck {
     /** The memory for each stream that is in both the file and the store. */
-    static final int STREAM_BYTES = 250;
+    static final int STREAM_BYTES = 350;
 
     static final String REMEDY =
             "stored events cannot be changed or reordered: remove the lines that do not fit, or"
                 + " import the whole file into an empty store. With --ignore-versions, such lines"
-                + " are appended, as is any line without event_id that has changed in an ignored"
-                + " column";
+                + " are appended, but a line without event_id is stored again if the file was"
+                + " renamed or an ignored column has changed";
 
     private final ReconnectingClient link;
     private final ImportOptions options;
-    private final KeyRule keyRule;
+    private final StreamEndGuard guard;
     private final ImportLog log;
     private final StreamAlignment.Evidence evidence;
     private final LongConsumer onStoredContents;
     private final Long2ObjectHashMap<StreamAlignment> streams = new Long2ObjectHashMap<>();
+    private boolean hasWarned;
 
     private record Line(ImportBatch.Item item, StreamAlignment stream, RespValue probe) {}
 
@@ -44,13 +44,13 @@ final class StoreVersionCheck {
     StoreVersionCheck(
             ReconnectingClient link,
             ImportOptions options,
-            KeyRule keyRule,
+            StreamEndGuard guard,
             ImportLog log,
             StreamAlignment.Evidence evidence,
             LongConsumer onStoredContents) {
         this.link = link;
         this.options = options;
-        this.keyRule = keyRule;
+        this.guard = guard;
         this.log = log;
         this.evidence = evidence;
         this.onStoredContents = onStoredContents;
@@ -94,8 +94,7 @@ final class StoreVersionCheck {
     }
 
     private long hashOf(ImportBatch.Item item) {
-        StreamRef stream = StreamRef.of(item.event());
-        return new StreamRef(stream.name(), stream.keyBy(keyRule).toUuid()).hash();
+        return guard.hashOf(item.event());
     }
 
     private void addExistingStreams(List<ImportBatch.Item> items) throws IOException {
@@ -107,6 +106,7 @@ final class StoreVersionCheck {
         for (long hash : commands.keySet()) {
             if (replies.next() instanceof RespValue.Int(long last)) {
                 streams.put(hash, new StreamAlignment(evidence, last + 1));
+                guard.expect(hash, last + 1);
             }
         }
     }
@@ -153,11 +153,16 @@ final class StoreVersionCheck {
             }
         }
         Iterator<RespValue> pages = link.callAll(scans, "NOPERM", "INVALIDARG").iterator();
+        List<Line> unplaced = new ArrayList<>();
+        List<StreamSearch> searches = new ArrayList<>();
         for (Line line : unknown) {
             NavigableMap<Long, RespValue.Dictionary> events = new TreeMap<>();
             boolean wasRead = false;
             for (long _ : line.stream.positionsFor(line.item.event()).toArray()) {
-                if (pages.next() instanceof RespValue.Dictionary page) {
+                RespValue page = pages.next();
+                if (page instanceof RespValue.Failed error) {
+                    warnUnread(error);
+                } else {
                     wasRead = true;
                     for (RespValue.Dictionary event : StreamRef.eventsOf(page)) {
                         events.put(event.number("stream_version"), event);
@@ -170,11 +175,41 @@ final class StoreVersionCheck {
             if (line.stream.onUnknownId(line.item, events)) {
                 onStoredContents.accept(line.item.location().lineNumber());
             }
+            long start = wasRead ? line.stream.searchStart(line.item) : -1;
+            if (start >= 0) {
+                unplaced.add(line);
+                searches.add(new StreamSearch(line.item.event(), start, line.stream.end()));
+            }
+        }
+        StreamSearch.runAll(searches, link);
+        for (int i = 0; i < unplaced.size(); i++) {
+            Line line = unplaced.get(i);
+            if (line.stream.onSearched(line.item, searches.get(i).matches())) {
+                onStoredContents.accept(line.item.location().lineNumber());
+            }
+        }
+    }
+
+    private void warnUnread(RespValue.Failed error) {
+        if (!hasWarned) {
+            hasWarned = true;
+            log.warn(
+                    "cannot compare the contents of lines with the store, so a line without"
+                        + " event_id is stored again if the file was renamed or an ignored column"
+                        + " has changed. The comparison needs the permission +escan and read access"
+                        + " to the streams: "
+                            + error.message());
         }
     }
 
     /** Reports the result after the last line of the file. */
     void report(EventFile file) {
+        for (StreamAlignment stream : streams.values()) {
+            StreamAlignment.NewLine line = stream.confirmedLine();
+            if (line != null) {
+                onStoredContents.accept(line.number());
+            }
+        }
         streams.values().stream()
                 .filter(stream -> stream.conflict(options.appendsOlder()) != null)
                 .sorted(
@@ -192,10 +227,10 @@ final class StoreVersionCheck {
                 });
         if (log.problems() == 0) {
             log.warn(
-                    streams.values().stream().filter(StreamAlignment::isAssumed).count(),
-                    "streams begin with a line that counts as already there, because it equals a"
-                        + " stored event if the source counts from 1. If these lines are new, add"
-                        + " --ignore-versions");
+                    streams.values().stream().filter(StreamAlignment::reliesOnTimestamp).count(),
+                    "streams begin with a line that counts as already there, because it has the"
+                        + " contents and the timestamp of the stream's last event. If these lines"
+                        + " are new, add --ignore-versions");
             log.warn(
                     streams.values().stream().filter(StreamAlignment::mayFollowOtherSource).count(),
                     "streams have other events in this store, which may be from another source; the"

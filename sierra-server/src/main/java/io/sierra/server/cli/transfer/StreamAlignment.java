@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The lines fit if none is stored, or if the stored lines come first and the new lines follow
  * the stream's last event. Lines that are missing where events have expired count as stored.
+ *
+ * <p>The store does not record the versions of the source, and events may repeat. A line that could
+ * be a stored event as well as a new event is a conflict, unless other lines settle the question.
  */
 final class StreamAlignment {
     /** What all streams of a file reveal about the file. */
@@ -28,6 +31,9 @@ final class StreamAlignment {
         /** True if a stored line confirms that the source counts from 1. */
         boolean countsFromOne;
 
+        /** True if a stream's first line fits only if the source counts from 0. */
+        boolean countsFromZero;
+
         Evidence(int base) {
             this.base = base;
         }
@@ -35,6 +41,24 @@ final class StreamAlignment {
 
     /** A line that the import would append. */
     record NewLine(long number, String stream, long version, boolean hasTime) {}
+
+    /** Why a stream's first line may be stored or new. */
+    private enum Doubt {
+        /** The line is the last event if the source counts from 1, and otherwise follows it. */
+        BASE,
+        /** The line equals an erased event, or an event at an unexpected position. */
+        SINGLE_MATCH,
+        /** The first lines repeat stored events, but have no timestamps to identify them. */
+        REPETITION
+    }
+
+    /** How many events are searched for a line whose version continues the stream. */
+    private static final int TAIL_EVENTS = 1_000;
+
+    private static final String AMBIGUOUS =
+            "equals a stored event, so it may be stored or new: if the stream's lines are all new,"
+                    + " use --ignore-versions; otherwise remove the stored lines, or begin with the"
+                    + " stream's first version";
 
     private final Evidence file;
 
@@ -56,7 +80,13 @@ final class StreamAlignment {
     private @Nullable NewLine firstNew;
     private @Nullable String conflict;
     private boolean wasFoundByContents;
-    private boolean isAssumed;
+    private @Nullable NewLine firstLine;
+    private @Nullable Doubt doubt;
+    private long lastMillis = -1;
+
+    /** The positions that the next line has if the new lines so far are stored events. */
+    private List<Long> followers = List.of();
+
     private boolean looksEdited;
     private boolean endsWithForeignEvent;
 
@@ -87,16 +117,21 @@ final class StreamAlignment {
     /** Returns the positions that {@link #onUnknownId} needs. */
     LongStream positionsFor(EventLine line) {
         long own = line.streamVersion();
-        LongStream positions =
-                position >= 0
-                        ? LongStream.of(position + 1 + newLines, position + own - version, 0)
-                        : LongStream.of(own - 2, own - 1, own, 0, end - 1);
-        boolean isAtEnd =
-                position + 1 == end
-                        || (position < 0
-                                && firstNew != null
-                                && firstNew.version - file.base >= end);
-        return positions.filter(next -> !isAtEnd && next >= 0 && next < end).distinct();
+        LongStream positions;
+        if (position + 1 == end) {
+            positions = LongStream.empty();
+        } else if (position >= 0) {
+            positions = LongStream.of(position + 1 + newLines, position + own - version, 0);
+        } else if (firstNew == null || firstNew.version < Math.max(end, file.base + 1)) {
+            positions = LongStream.of(own - 2, own - 1, own, 0, end - 1);
+        } else if (line.timestampMillis() != null && line.timestampMillis() == lastMillis) {
+            positions = LongStream.of(0, end - 1);
+        } else {
+            positions = followers.isEmpty() ? LongStream.empty() : LongStream.of(0);
+        }
+        return LongStream.concat(positions, followers.stream().mapToLong(Long::longValue))
+                .filter(next -> next >= 0 && next < end)
+                .distinct();
     }
 
     /** Takes a line whose event id is not stored. Returns true if an event has its contents. */
@@ -119,37 +154,88 @@ final class StreamAlignment {
             candidates = new long[] {own - 1, own - 1 < oldest ? own - 1 : own};
         }
         long match = LongStream.of(candidates).filter(equal::contains).findFirst().orElse(-1);
-        boolean isFirstLine = position < 0 && newLines == 0;
         boolean hasTime = line.timestampMillis() != null;
-        if (isFirstLine && match == own - 1 && file.base == 1) {
-            isAssumed = own == end;
-            if (own > 1 && equal.contains(isAssumed ? own - 2 : own)) {
-                fail(item, "equals several stored events, so it may be stored or new");
+        if (position < 0 && newLines == 0) {
+            firstLine = newLine(item);
+            if (match < 0) {
+                inspectFirst(item, events);
+            } else if (file.base == 1
+                    && own == end
+                    && !hasDistinctTime(line, events.get(own - 2))) {
+                doubt = Doubt.BASE;
+            } else if (file.base == 1 && own > 1 && match == own - 1 && equal.contains(own)) {
+                fail(item, AMBIGUOUS);
+            } else if (!hasTime && isErased(events.get(match))) {
+                doubt = Doubt.SINGLE_MATCH;
             }
         } else if (match < 0 && position < 0 && own - file.base >= oldest) {
-            // The store has closed gaps in the versions, or has put the lines after other events.
-            boolean continuesStream = isFirstLine && own - file.base == end && end > 1;
-            if (hasTime && equal.contains(0L) && (own < end || own > end + 1)) {
-                match = 0;
-            } else if (hasTime ? !equal.isEmpty() : !continuesStream && equal.contains(0L)) {
-                fail(
-                        item,
-                        "equals the stored event with version %d, so it may be stored or new"
-                                .formatted(equal.getFirst()));
+            boolean mayBeStored =
+                    hasTime ? !equal.isEmpty() : equal.contains(0L) && (!continues() || end == 1);
+            if (mayBeStored) {
+                fail(item, AMBIGUOUS);
             }
+            follow(followers.stream().filter(equal::contains).toList(), newLines + 1);
         }
         if (match >= 0) {
-            isAssumed |= position < 0 && !hasTime && isErased(events.get(match));
             advance(item, match, /* byContents= */ true);
-            return true;
-        }
-        if (isFirstLine) {
-            inspectFirst(item, events);
+            return doubt != Doubt.BASE; // see confirmedLine
         }
         if (newLines++ == 0 && conflict == null) {
             firstNew = newLine(item);
         }
         return false;
+    }
+
+    /**
+     * Returns the position from which to search for a first line that is not where its version
+     * suggests, or -1 if no search is needed. The store closes gaps in the versions, and may have
+     * put the lines after other events.
+     */
+    long searchStart(ImportBatch.Item item) {
+        long own = item.event().streamVersion();
+        Long millis = item.event().timestampMillis();
+        boolean isUnplaced = conflict == null && position < 0 && newLines == 1;
+        if (!isUnplaced || !item.hasDerivedId() || own - file.base < oldest) {
+            return -1;
+        }
+        if (millis != null) {
+            return millis > lastMillis ? -1 : 0;
+        }
+        if (own - file.base == end && (end > 1 || file.base == 0)) {
+            return -1;
+        }
+        return own == end ? Math.max(0, end - TAIL_EVENTS) : 0;
+    }
+
+    /**
+     * Takes the positions of the events that equal the first line. Returns true if it is stored.
+     */
+    boolean onSearched(ImportBatch.Item item, List<Long> equal) {
+        long own = item.event().streamVersion();
+        if (item.event().timestampMillis() == null) {
+            follow(equal, 1);
+        } else if (equal.size() == 1 && own != end && own != end + 1) {
+            doubt = Doubt.SINGLE_MATCH;
+            newLines = 0;
+            advance(item, equal.getFirst(), /* byContents= */ true);
+            return true;
+        } else if (!equal.isEmpty()) {
+            fail(item, AMBIGUOUS);
+        }
+        return false;
+    }
+
+    /** Takes the positions at which the first {@code lines} lines end if they are stored events. */
+    private void follow(List<Long> equal, long lines) {
+        boolean isLong = lines > 1 && !equal.isEmpty() && !continuesFromZero();
+        if (isLong || equal.contains(end - 1)) {
+            doubt = Doubt.REPETITION;
+        }
+        followers = doubt == null ? equal.stream().map(last -> last + 1).toList() : List.of();
+    }
+
+    long end() {
+        return end;
     }
 
     void setOldest(long oldest) {
@@ -165,10 +251,24 @@ final class StreamAlignment {
             file.hasStoredLines |= differences == 0 && item.event().timestampMillis() != null;
         }
         RespValue.Dictionary last = events.get(end - 1);
+        if (last != null) {
+            lastMillis = last.number("timestamp");
+            List<String> fields = item.event().differencesFrom(last);
+            file.countsFromZero |=
+                    item.event().streamVersion() == end
+                            && (fields.contains("name") || fields.size() > 1);
+        }
         endsWithForeignEvent =
                 last != null
                         && item.hasDerivedId()
                         && !EventIdGenerator.mayBeDerived(last.text("event_id"));
+    }
+
+    /** Returns true if the line's timestamp distinguishes it from the preceding event. */
+    private static boolean hasDistinctTime(EventLine line, RespValue.@Nullable Dictionary previous)
+            throws IOException {
+        Long millis = line.timestampMillis();
+        return millis != null && (previous == null || millis != previous.number("timestamp"));
     }
 
     private static boolean isErased(RespValue.@Nullable Dictionary event) {
@@ -188,7 +288,8 @@ final class StreamAlignment {
             conflict = "is not in the store as the line has it, but a later version is";
             return;
         }
-        file.hasStoredLines = true;
+        file.hasStoredLines |= doubt == null || position >= 0;
+        followers = List.of();
         file.countsFromOne |=
                 stored == item.event().streamVersion() - 1 && (!byContents || stored + 1 < end);
         position = Math.max(position, stored);
@@ -217,13 +318,35 @@ final class StreamAlignment {
         return firstNew != null && firstNew.version >= end;
     }
 
+    private boolean continuesFromZero() {
+        return firstLine != null && firstLine.version == end;
+    }
+
+    /** Returns true if the file leaves open whether the stream's first line is stored. */
+    private boolean isAmbiguous() {
+        return switch (doubt) {
+            case null -> !followers.isEmpty() && !continuesFromZero();
+            case BASE -> !file.countsFromOne && !file.countsFromZero;
+            case SINGLE_MATCH -> !file.hasStoredLines;
+            case REPETITION -> !continuesFromZero() || !file.countsFromZero || file.countsFromOne;
+        };
+    }
+
+    /** After the last line, returns a stored line that {@link #onUnknownId} could not judge. */
+    @Nullable NewLine confirmedLine() {
+        return doubt == Doubt.BASE && file.countsFromOne ? firstLine : null;
+    }
+
     /** The line to which {@link #conflict} refers. */
     @Nullable NewLine firstNew() {
-        return firstNew;
+        return conflict == null && isAmbiguous() ? firstLine : firstNew;
     }
 
     /** After the last line of the file, returns why the lines do not fit, or null if they do. */
     @Nullable String conflict(boolean appendsOlder) {
+        if (conflict == null && isAmbiguous()) {
+            return AMBIGUOUS;
+        }
         if (conflict != null || firstNew == null) {
             return conflict;
         }
@@ -244,9 +367,14 @@ final class StreamAlignment {
         return isTaken ? "does not fit, because the store has another event in its place" : null;
     }
 
-    /** Returns true if a line counts as stored although it could be new. */
-    boolean isAssumed() {
-        return isAssumed && !file.countsFromOne;
+    /** Returns true if only its timestamp shows that the first line is the stream's last event. */
+    boolean reliesOnTimestamp() {
+        return doubt == null
+                && wasFoundByContents
+                && position == end - 1
+                && version == end
+                && continuesFromZero()
+                && !file.countsFromOne;
     }
 
     /**

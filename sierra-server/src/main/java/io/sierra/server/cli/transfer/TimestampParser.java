@@ -21,10 +21,10 @@ final class TimestampParser {
 
     private static final BigDecimal SECONDS_END = BigDecimal.valueOf(100_000_000_000L);
 
-    /** As milliseconds, these numbers would be in 1970, or between 1973 and 1979 with a time. */
+    /** As milliseconds, these numbers would be in 1970, or far from the present with a time. */
     private static final Pattern COMPACT_DATE =
             Pattern.compile(
-                    "(?:(?:19|2[0-2])YMD(?:\\d{4}|\\d{6})?|YMD(?:\\d{6})?(?<!^[^12]\\d{11})|(?:DM|MD|[1-9]M|[1-9]D)(?:19|20)Y|(?:DM|MD)Y|(?:19|20)YM)(?:\\.0+)?"
+                    "(?:(?:19|2[0-2])YMD(?:\\d{4}|\\d{6})?|YMD(?:\\d{6})?(?<!^[^12]\\d{11})|(?:DM|MD|[1-9]M|[1-9]D)(?:19|20)Y|(?:DM|MD)(?:19|20)Y(?:\\d{4}|\\d{6})|19[7-9]\\d|20(?!00)Y|(?:DM|MD)Y|(?:19|20)YM)(?:\\.0+)?"
                             .replace("Y", "\\d\\d")
                             .replace("M", "(?:0[1-9]|1[0-2])")
                             .replace("D", "(?:0[1-9]|[12]\\d|3[01])"));
@@ -44,6 +44,10 @@ final class TimestampParser {
         if (date != null) {
             return "must be milliseconds since 1970, but %s looks like %s".formatted(text, date);
         }
+        return scaleProblemOf(text);
+    }
+
+    private static @Nullable String scaleProblemOf(String text) {
         if (!NUMBER.matcher(text).matches()) {
             return null;
         }
@@ -94,7 +98,7 @@ final class TimestampParser {
     static final class Converter implements ITypeConverter<Long> {
         @Override
         public Long convert(String text) {
-            String problem = unitProblemOf(text);
+            String problem = scaleProblemOf(text);
             if (problem != null) {
                 throw new TypeConversionException(
                         "the time " + problem + "; write a time like " + TimeText.EXAMPLE);

@@ -187,7 +187,23 @@ final class ImportFormatTest {
                                 "--map=STREAM=客户,name=type"));
 
         assertThat(run.out()).startsWith("1 events in 1 streams, 0 invalid");
-        assertThat(run.err()).contains("above the header in line 3");
+        assertThat(run.err()).contains("2 lines above the header in line 3");
+    }
+
+    @Test
+    void eventsAboveTheHeader_areRejected() throws IOException {
+        CommandLineResult run = check(List.of("a,N,'1,2'\nstream,name,payload\nz,N,3"));
+
+        assertThat(run.exitCode()).isEqualTo(1);
+        assertThat(run.err()).contains("above the header in line 2 looks like an event");
+    }
+
+    @Test
+    void yearsAndCompactDatesWithTimes_areRejected() throws IOException {
+        for (String date : List.of("310120241405", "123120241405", "31012024140500", "2024")) {
+            assertThat(check(List.of("stream,name,timestamp\ns,N," + date)).err())
+                    .contains("a date without separators");
+        }
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.sierra.server.cli.transfer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.testing.IntegrationTest;
@@ -65,10 +66,11 @@ final class VersionedImportTest {
     @CsvSource({
         "0a 1b, 0a 1b 2c, abc",
         "1a 2b, 1a 2b 3c, abc",
-        "1a, 1a 2b, ab",
         "1a 2b 3c, 1a 2b, abc",
         "1a 2b 3c, 2b 3c 4d, abcd",
-        "1a 2b 3c, 3c 4d, abcd",
+        "0a 1b, 2a, aba",
+        "0a 1b, 2c 3a, abca",
+        "5a 6b 7c, 8b 9d, abcbd",
         "0a 1b 2c, 1b 2c 3d, abcd",
         "1a 2b, 3c, abc",
         "0a 1b, 2c, abc",
@@ -141,6 +143,122 @@ final class VersionedImportTest {
 
             assertThat(stored()).as(source.name()).isEqualTo(stored);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1a, 1a 2b, ab",
+        "1a 2b 3c, 3c 4d, abcd",
+        "6a 7b 8c, 7b 8c 9d, abcd",
+        "6a 7b 8c, 7b, abc",
+        "6a 7b 8c, 7x 8c 9d, ",
+        "1a 2! 3c 4d, 3c 4d 5e, acde",
+        "1f 2g/1x 2y, 1x 2y 3z, fgxyz",
+        "0a 1b, 2b 3c, abbc"
+    })
+    void fileThatMayOverlap_isImportedCorrectlyOrRejected(
+            String earlier, String lines, String correct) throws IOException {
+        for (Source next : List.of(Source.CHANGING, Source.CHANGING_WITH_TIMES)) {
+            if (correct == null && next == Source.CHANGING) {
+                continue; // looks like new events
+            }
+            nextStream();
+            source = next;
+            for (String file : earlier.split("/", -1)) {
+                assertThat(load(file, "--skip-bad").exitCode()).isZero();
+            }
+            String before = stored();
+            CommandLineResult run = load(lines);
+
+            assertThat(stored())
+                    .as(source.name())
+                    .isEqualTo(run.exitCode() == 0 ? correct : before);
+            assertThat(run.exitCode() == 0 || run.err().contains("may be stored or new")).isTrue();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1a, 1a 2b, ab",
+        "1a 2b 3c, 3c 4d, abcd",
+        "6a 7b 8c, 7b 8c 9d, abcd",
+        "0a 1b, 2b 3c, abbc"
+    })
+    void timestamps_showWhetherALineIsStored(String first, String second, String stored)
+            throws IOException {
+        source = Source.CHANGING_WITH_TIMES;
+        load(first);
+
+        assertThat(load(second).exitCode()).isZero();
+        assertThat(stored()).isEqualTo(stored);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'Closed,2,', abbc", "'N,1,a', abc"})
+    void otherStream_showsWhereTheSourceStartsCounting(String row, String stored)
+            throws IOException {
+        String other = "other-" + streams;
+        String header = "stream,name,stream_version,payload\n";
+        server.call("EAPPEND", other, "N", "PAYLOAD", "a");
+        server.call("EAPPEND", other, "N", "PAYLOAD", "b");
+        load("0a 1b");
+        String rows = "%1$s,N,2,b\n%1$s,N,3,c\n%2$s,%3$s".formatted(stream(), other, row);
+
+        server.importFrom(Files.writeString(directory.resolve("delta.csv"), header + rows));
+
+        assertThat(stored()).isEqualTo(stored);
+    }
+
+    @Test
+    void concurrentImportOfTheSameLines_stopsTheImport() throws IOException {
+        load("1a 2b");
+        Path file = Files.copy(write("1a 2b 3c"), directory.resolve("concurrent.csv"));
+        int[] reads = {0};
+        try (RejectingProxy proxy =
+                new RejectingProxy(
+                        server.address(),
+                        "unused",
+                        command -> {
+                            if (command.getFirst().equals("ESVER")
+                                    && command.contains(stream())
+                                    && ++reads[0] == 2) {
+                                assertThatCode(() -> load("1a 2b 3c")).doesNotThrowAnyException();
+                            }
+                            return false;
+                        })) {
+            assertThat(proxy.run(directory, "import", file.toString(), "--map=payload=data").err())
+                    .contains("another client appended");
+        }
+        assertThat(server.importFrom(file, "--map=payload=data").out()).contains("3 already there");
+        assertThat(stored()).isEqualTo("abc");
+    }
+
+    @Test
+    void userWithoutEscan_importsWithAWarning() throws IOException {
+        load("1a 2b");
+        try (RejectingProxy proxy =
+                new RejectingProxy(
+                        server.address(), "NOPERM no", command -> command.contains("ESCAN"))) {
+            assertThat(
+                            proxy.run(
+                                            directory,
+                                            "import",
+                                            write("3c").toString(),
+                                            "--map=payload=data")
+                                    .err())
+                    .contains("+escan");
+        }
+        assertThat(stored()).isEqualTo("abc");
+    }
+
+    @Test
+    void exportFromASmallTime_isAccepted() {
+        assertThat(
+                        server.exportTo(
+                                directory.resolve("all.jsonl"),
+                                "--from-time=10000",
+                                "--prefix=none"))
+                .exists();
     }
 
     @Test
