@@ -207,7 +207,18 @@ final class ContinuousBackupScenario implements AutoCloseable {
         Path data = run.newDirectory("restored");
         ProcessBuilder builder = tool("restore", bucket.url(), "--dir", data.toString());
         builder.command().addAll(List.of(options));
-        String output = ShellCommandRunner.run(builder);
+        String output;
+        try {
+            output = ShellCommandRunner.run(builder);
+        } catch (IOException e) {
+            // A partition lags in the recovery points of a long outage, but not in the newest one.
+            if (options.length == 0 || !String.valueOf(e.getMessage()).contains(" ends early: ")) {
+                throw e;
+            }
+            run.count("incomplete restores", 1);
+            DirectoryTreeUtils.delete(data);
+            return;
+        }
         Matcher printed = RECOVERY_POINT.matcher(output);
         require(printed.find() && !output.contains("corrupt"), "restore printed %s", output);
         Instant point = Instant.parse(printed.group(1));

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -63,7 +64,8 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
     /** Reads get {@link #SHORT_TIMEOUT} before this time. */
     private long patientFromNanos = System.nanoTime();
 
-    private final long connectedNanos = System.nanoTime();
+    /** The start of the cut that first had to wait for a partition, or null if none is missing. */
+    private @Nullable Long waitingSinceNanos;
 
     /** The server's time minus {@link #steadyMillis}, or null for a server before 0.6.0. */
     private @Nullable Long serverOffsetMillis;
@@ -99,16 +101,17 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
         }
     }
 
-    /** Right after connecting, waits for partitions that are loading or electing a leader. */
+    /** Waits for partitions that are loading or electing a leader, but only once per outage. */
     private RespValue.Dictionary takeCut() throws IOException {
+        long since = Objects.requireNonNullElse(waitingSinceNanos, System.nanoTime());
         while (skipsUnavailable) {
             if (link.call(List.of("ECUT", "AVAILABLE"), StoredFractions.UNSUPPORTED)
                     instanceof RespValue.Dictionary reply) {
                 if (reply.entries().containsKey("time")) {
                     serverOffsetMillis = reply.number("time") - steadyMillis();
                 }
-                if (!read(reply).ends().contains(-1L)
-                        || System.nanoTime() - connectedNanos > TIMEOUT.toNanos()) {
+                waitingSinceNanos = read(reply).ends().contains(-1L) ? since : null;
+                if (waitingSinceNanos == null || System.nanoTime() - since > TIMEOUT.toNanos()) {
                     return reply;
                 }
                 ReconnectingClient.pause(RETRY_MILLIS);
