@@ -63,6 +63,12 @@ final class ImportBatch {
         }
     }
 
+    /** A check before each attempt, which receives the last version of each stream. */
+    interface Guard {
+        void check(List<Item> items, Map<StreamRef, Long> versions, ReconnectingClient link)
+                throws IOException;
+    }
+
     private final BiConsumer<Item, String> onRejected;
     private final ObjLongConsumer<EventLine> onStored;
     private final Predicate<Item> wasReached;
@@ -140,7 +146,7 @@ final class ImportBatch {
     }
 
     /** Sends all pending lines once; returns true if at least one was settled. */
-    boolean sendOnce(ReconnectingClient link, StreamEndGuard guard) throws IOException {
+    boolean sendOnce(ReconnectingClient link, Guard guard) throws IOException {
         List<Item> sent = pending;
         List<RespValue> replies = send(link, sent, guard);
         List<Item> toRetry = new ArrayList<>();
@@ -173,7 +179,7 @@ final class ImportBatch {
         return fellBack || toRetry.size() < sent.size();
     }
 
-    private List<RespValue> send(ReconnectingClient link, List<Item> items, StreamEndGuard guard)
+    private List<RespValue> send(ReconnectingClient link, List<Item> items, Guard guard)
             throws IOException {
         Map<StreamRef, Long> versions = currentVersions(link, items);
         guard.check(items, versions, link);

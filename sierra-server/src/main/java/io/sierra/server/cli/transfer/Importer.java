@@ -340,7 +340,7 @@ final class Importer implements AutoCloseable {
     private void sendAll(ImportBatch batch) throws IOException {
         RetryBackoff backoff = link.newBackoff();
         while (!batch.isDone()) {
-            if (batch.sendOnce(link, guard)) {
+            if (batch.sendOnce(link, guard::check)) {
                 backoff.onProgress();
             } else {
                 backoff.pause("appends", batch.lastError());
