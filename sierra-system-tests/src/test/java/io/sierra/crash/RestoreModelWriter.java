@@ -133,7 +133,8 @@ final class RestoreModelWriter {
                         kind,
                         stream,
                         List.of(id),
-                        reply.number("first_version"),
+                        // An erasure from the start also covers the trimmed events.
+                        range[0].equals("-") ? 0 : reply.number("first_version"),
                         reply.number("last_version"),
                         sent,
                         Instant.now()));
