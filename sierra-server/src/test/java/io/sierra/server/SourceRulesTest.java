@@ -22,7 +22,7 @@ final class SourceRulesTest {
                     "sierra-cluster",
                     121,
                     "sierra-server",
-                    86);
+                    97);
 
     private static final Pattern LOCK =
             Pattern.compile(
