@@ -15,7 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
@@ -27,6 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnumSource(ExpiredEventReadTest.Stage.class)
 @SuppressWarnings("NullAway.Init") // set before each stage
 @IntegrationTest
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ExpiredEventReadTest {
     /** More events than one page of a filtered scan examines. */
     private static final int LONG = 12_000;
@@ -302,6 +306,7 @@ class ExpiredEventReadTest {
     }
 
     @Test
+    @Order(Integer.MAX_VALUE) // erasing trimmed events adds tombstones to the shared store
     void lookups_doNotFindExpiredEvents() throws IOException {
         assertThat(call("EGET " + firstId).isNull()).isTrue();
         assertThat(call("EERASE trimmed 0 9").get("events").number()).isZero();

@@ -35,6 +35,6 @@ class LastBackupInfoTest extends AbstractServerTest<RealServer> {
         assertThat(client.call("ECUT", "DONE")).isEqualTo("+OK\r\n");
 
         assertThat(client.call("INFO", "persistence")).containsPattern("last_backup_time:[1-9]");
-        assertThat(client.call("ECUT", "NOW")).contains("expected ECUT [DONE]");
+        assertThat(client.call("ECUT", "NOW")).contains("expected ECUT [AVAILABLE|DONE]");
     }
 }
