@@ -8,7 +8,6 @@ import io.sierra.cluster.membership.internal.NodeReport.Claim;
 import io.sierra.cluster.membership.internal.NodeReport.Verdict;
 import io.sierra.cluster.partition.internal.Fence;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -29,8 +28,8 @@ final class FencingRules {
     private final PeerProcesses processes;
     private final boolean isRecovered;
 
-    /** The other clusters that had a quorum at any time since this node started. */
-    private final Set<UUID> hadQuorum = new HashSet<>();
+    /** Whether another cluster has had a quorum at any time since this node started. */
+    private boolean hasSeenForeignQuorum;
 
     /** The running processes of one cluster. */
     private record Side(List<PeerProcess> processes) {
@@ -156,11 +155,8 @@ final class FencingRules {
             others.computeIfAbsent(other.hello().clusterId(), _ -> new ArrayList<>()).add(other);
             foreign.add(other.node());
         }
-        others.forEach((cluster, running) -> {
-            if (new Side(running).hasQuorum()) {
-                hadQuorum.add(cluster);
-            }
-        });
+        List<Side> sides = others.values().stream().map(Side::new).toList();
+        hasSeenForeignQuorum |= sides.stream().anyMatch(Side::hasQuorum);
         membership.known().stream()
                 .filter(node -> isForeign(Objects.requireNonNull(membership.helloOf(node))))
                 .forEach(foreign::add);
@@ -178,12 +174,12 @@ final class FencingRules {
                         .filter(node -> node == own.node() || membership.isMember(node))
                         .count();
         if (2 * members > nodeCount) {
-            return others.values().stream().anyMatch(running -> new Side(running).outranks(side))
+            return sides.stream().anyMatch(other -> other.outranks(side))
                     ? fenceBy(foreign, "which takes precedence")
                     : null;
         }
         boolean isContested = 2 * foreign.size() > nodeCount || !others.isEmpty();
-        return isContested && (!side.hasQuorum() || !hadQuorum.isEmpty())
+        return isContested && (!side.hasQuorum() || hasSeenForeignQuorum)
                 ? fenceBy(foreign, "and the cluster of this node has no majority of the nodes")
                 : null;
     }
