@@ -5,7 +5,7 @@ import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.transfer.RemoteServer;
 import java.io.IOException;
 
-/** Explains why a node has not executed a request that changes the cluster. */
+/** Explains why a node has not executed a request of a cluster command. */
 final class ClusterRequestFailure {
     private ClusterRequestFailure() {}
 

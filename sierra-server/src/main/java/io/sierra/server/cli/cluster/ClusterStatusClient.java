@@ -27,7 +27,8 @@ import java.util.regex.Pattern;
 
 /** Queries the nodes of a cluster for their status, starting from one seed node. */
 final class ClusterStatusClient {
-    private static final Duration SEED_TIMEOUT = Duration.ofSeconds(10);
+    /** Exceeds the default time for which a node waits for the user accounts. */
+    private static final Duration SEED_TIMEOUT = Duration.ofSeconds(15);
 
     /**
      * Timeout for nodes other than the seed, which only contribute their lag and may be unreachable

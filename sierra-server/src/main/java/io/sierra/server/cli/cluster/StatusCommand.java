@@ -274,7 +274,7 @@ final class StatusCommand extends RemoteCommand {
     }
 
     private CommandFailedException failure(IOException e) {
-        return server().failure(e);
+        return ClusterRequestFailure.of(server(), e);
     }
 
     private void printJson(
