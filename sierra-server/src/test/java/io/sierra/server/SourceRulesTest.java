@@ -16,7 +16,7 @@ final class SourceRulesTest {
     private static final Map<String, Integer> MAX_LOCKS =
             Map.of(
                     "sierra-client",
-                    62,
+                    61,
                     "sierra-storage",
                     192,
                     "sierra-cluster",

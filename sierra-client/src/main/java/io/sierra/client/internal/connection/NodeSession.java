@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,19 +40,17 @@ final class NodeSession {
     private @Nullable PipelinedConnection reads;
     private final @Nullable PipelinedConnection[] appends =
             new @Nullable PipelinedConnection[APPEND_CONNECTIONS];
-    private final int[] pipelineOf; // connection index by partition, while appends are in flight
-    private final int[] appendsInFlight; // number of appends by partition
+    private final List<PartitionAppends> appendsInFlight;
 
     NodeSession(NodeAddress node, RetryingDispatcher dispatcher, int partitions) {
         this.node = node;
         this.dispatcher = dispatcher;
-        this.pipelineOf = new int[partitions];
-        this.appendsInFlight = new int[partitions];
+        this.appendsInFlight = Stream.generate(PartitionAppends::new).limit(partitions).toList();
     }
 
     /** Sends a call, waiting up to the timeout for space in the connection's send buffer. */
     void send(RemoteCall<?> call, long timeoutNanos) {
-        PipelinedConnection chosen = choose(call, /* bypass= */ false);
+        PipelinedConnection chosen = choose(call);
         if (chosen == null) {
             onLost(
                     call,
@@ -65,8 +64,8 @@ final class NodeSession {
     }
 
     /** Returns true if the session is usable and has appends in flight for the key's partition. */
-    synchronized boolean hasAppendsInFlight(int keyHash) {
-        return !isClosed() && !isAbandoned && appendsInFlight[keyHash % appendsInFlight.length] > 0;
+    boolean hasAppendsInFlight(int keyHash) {
+        return !isClosed() && !isAbandoned && !appendsOf(keyHash).isEmpty();
     }
 
     /** Returns true if a read of the partition is known to need a barrier. */
@@ -82,28 +81,19 @@ final class NodeSession {
         return end.isDone();
     }
 
-    private int partitionOf(RemoteCall<?> call) {
-        return call.keyHash % appendsInFlight.length;
+    private PartitionAppends appendsOf(int keyHash) {
+        return appendsInFlight.get(keyHash % appendsInFlight.size());
     }
 
-    /**
-     * Returns the connection for a call, or null if the session is closed. A partition stays on one
-     * connection while it has appends in flight, which preserves their order.
-     *
-     * @param bypass true to choose a new connection even if appends are in flight
-     */
-    private synchronized @Nullable PipelinedConnection choose(RemoteCall<?> call, boolean bypass) {
+    /** Returns the connection for a call, or null if the session is closed. */
+    private synchronized @Nullable PipelinedConnection choose(RemoteCall<?> call) {
         if (isClosed()) {
             return null;
         }
         if (!call.isAppend()) {
             return forReads();
         }
-        int partition = partitionOf(call);
-        if (appendsInFlight[partition]++ == 0 || bypass) {
-            pipelineOf[partition] = leastOverdue();
-        }
-        return pipeline(pipelineOf[partition]);
+        return pipeline(appendsOf(call.keyHash).add(call, this::leastOverdue));
     }
 
     private PipelinedConnection forReads() {
@@ -133,11 +123,32 @@ final class NodeSession {
      * Resends appends that are stuck behind a slow call on another connection. The slow call may be
      * waiting for a leader election that does not affect them, and the server deduplicates appends.
      */
-    void resendBlockedAppends() {
+    synchronized void resendBlockedAppends() {
         long now = System.nanoTime();
-        for (PipelinedConnection pipeline : pipelines) {
-            if (pipeline.oldestNanos(now) > OVERDUE_NANOS) {
-                pipeline.takeBlockedAppends().forEach(this::sendOnOtherConnection);
+        for (int index = 0; index < appends.length && !isClosed(); index++) {
+            PipelinedConnection pipeline = appends[index];
+            RemoteCall<?> slow =
+                    pipeline != null && pipeline.silentNanos(now) > OVERDUE_NANOS
+                            ? pipeline.oldestCall()
+                            : null;
+            if (slow != null) {
+                bypass(index, slow);
+            }
+        }
+    }
+
+    private void bypass(int blocked, RemoteCall<?> slow) {
+        int other = leastOverdue();
+        PipelinedConnection known = appends[other];
+        if (other == blocked
+                || (known != null && known.oldestNanos(System.nanoTime()) >= OVERDUE_NANOS)) {
+            return;
+        }
+        for (PartitionAppends partition : appendsInFlight) {
+            for (RemoteCall<?> call : partition.move(blocked, other, slow)) {
+                call.hasBypassed = true;
+                call.mayHaveExecuted = true; // if one copy is rejected, the other may still succeed
+                pipeline(other).send(call, /* timeoutNanos= */ 0);
             }
         }
     }
@@ -153,13 +164,6 @@ final class NodeSession {
 
     List<RemoteCall<?>> takeResendable() {
         return pipelines.stream().flatMap(pipeline -> pipeline.takeResendable().stream()).toList();
-    }
-
-    private void sendOnOtherConnection(RemoteCall<?> call) {
-        PipelinedConnection other = choose(call, /* bypass= */ true);
-        if (other != null) {
-            other.send(call, /* timeoutNanos= */ 0);
-        }
     }
 
     private int leastOverdue() {
@@ -187,15 +191,15 @@ final class NodeSession {
 
     void onReply(RemoteCall<?> call) {
         if (call.isAppend()) {
-            int partition = partitionOf(call);
-            synchronized (this) {
-                appendsInFlight[partition]--;
-            }
+            appendsOf(call.keyHash).onReply();
             dispatcher.onLeader(call.keyHash, call.leader);
         }
     }
 
     void onRejected(RemoteCall<?> call, String rejection) {
+        if (call.isAppend()) {
+            appendsOf(call.keyHash).onRejected(call);
+        }
         onReply(call);
         dispatcher.onRejected(call, this, rejection);
     }

@@ -410,25 +410,10 @@ final class PipelinedConnection {
         return oldest == null ? 0 : now - oldest.nanos();
     }
 
-    /**
-     * Returns the appends that are queued behind the oldest call and have a different partition
-     * key. Each is returned only once, and also stays in flight here.
-     */
-    List<RemoteCall<?>> takeBlockedAppends() {
-        List<RemoteCall<?>> blocked = new ArrayList<>();
-        SentCall first = inFlight.peek();
-        for (SentCall sent : inFlight) {
-            RemoteCall<?> call = sent.call();
-            if (first != null
-                    && call.isAppend()
-                    && call.keyHash != first.call().keyHash
-                    && !call.hasBypassed) {
-                call.hasBypassed = true;
-                call.mayHaveExecuted = true; // if one copy is rejected, the other may still succeed
-                blocked.add(call);
-            }
-        }
-        return blocked;
+    /** Returns the call whose reply comes next, or null. */
+    @Nullable RemoteCall<?> oldestCall() {
+        SentCall oldest = inFlight.peek();
+        return oldest == null ? null : oldest.call();
     }
 
     /** Returns true if the connection once delivered replies but now appears to be dropped. */
