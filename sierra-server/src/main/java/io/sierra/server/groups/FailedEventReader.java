@@ -1,10 +1,14 @@
 package io.sierra.server.groups;
 
+import static io.sierra.storage.read.internal.EventViews.metadataOf;
 import static io.sierra.storage.read.internal.EventViews.nameOf;
 import static io.sierra.storage.read.internal.EventViews.partitionKeyOf;
+import static io.sierra.storage.read.internal.EventViews.payloadOf;
 import static io.sierra.storage.read.internal.EventViews.streamIdOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.protocol.event.internal.ReasonRecord;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.server.groups.internal.GroupReport;
 import io.sierra.server.groups.internal.GroupReport.Cause;
 import io.sierra.server.groups.internal.GroupReport.Contents;
@@ -17,7 +21,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -43,16 +46,14 @@ final class FailedEventReader {
         return !unreadable.contains(partitionId);
     }
 
-    GroupReport reportOf(
-            Group group, GroupOptions options, Map<String, String> reasons, long nowMillis) {
+    GroupReport reportOf(Group group, GroupOptions options, long nowMillis) {
         List<Failed> parked = new ArrayList<>();
         List<Failed> pauses = new ArrayList<>();
         for (int id = 0; id < group.partitions().size(); id++) {
             Group.Share share = group.partitions().get(id);
             for (AsideStream stream : share.aside().streams()) {
                 if (stream.isWaiting()) {
-                    String reason = reasons.get(RejectionNote.keyOf(id, stream));
-                    parked.add(describe(id, stream, options.noteOf(id, stream), reason, group));
+                    parked.add(describe(id, stream, options.noteOf(id, stream), group));
                 }
             }
             if (RedeliveryBackoff.pauses(
@@ -65,11 +66,7 @@ final class FailedEventReader {
     }
 
     private Failed describe(
-            int partitionId,
-            AsideStream stream,
-            @Nullable RejectionNote note,
-            @Nullable String reason,
-            Group group) {
+            int partitionId, AsideStream stream, @Nullable RejectionNote note, Group group) {
         return new Failed(
                 partitionId,
                 note == null ? Cause.UNACKNOWLEDGED : Cause.REJECTED,
@@ -79,7 +76,30 @@ final class FailedEventReader {
                 /* member= */ null,
                 stream.id(),
                 stream.version(),
-                contentsOf(partitionId, stream.sequence(), reason));
+                contentsOf(
+                        partitionId,
+                        stream.sequence(),
+                        note == null
+                                ? null
+                                : reasonOf(partitionId, stream, note.reasonSequence())));
+    }
+
+    /** Checks the record, because a restore or a recovery may have reused its sequence. */
+    private @Nullable String reasonOf(int partitionId, AsideStream stream, long sequence) {
+        if (sequence == RejectionNote.NO_REASON || sequence >= reader.watermark(partitionId)) {
+            return null;
+        }
+        StreamId reasons = ReasonRecord.streamOf(StreamId.of(stream.id()));
+        return read(
+                        partitionId,
+                        sequence,
+                        event ->
+                                streamIdOf(event).equals(reasons)
+                                        ? ReasonRecord.parse(payloadOf(event), metadataOf(event))
+                                        : null)
+                .filter(reason -> reason.streamVersion() == stream.version())
+                .map(ReasonRecord::text)
+                .orElse(null);
     }
 
     private Failed describePause(int partitionId, Group.Share share, Group group) {

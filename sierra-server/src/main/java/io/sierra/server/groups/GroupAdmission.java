@@ -11,8 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies the filter and the token of a joining member to a group, within a change of the stream.
  */
-record GroupAdmission(
-        GroupStateStream stream, MemberLivenessChecker liveness, RejectionReasons reasons) {
+record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness) {
     /** Returns the stored member of the same polling consumer, or null. */
     static @Nullable Member namesakeOf(GroupMember member, Group group) {
         return member instanceof NamedMember ? NamedMember.find(member.name(), group) : null;
@@ -71,7 +70,6 @@ record GroupAdmission(
                 new RejectionApplier(
                         before, acknowledged, stream.options(), System.currentTimeMillis());
         Group next = applier.apply(events, restarts);
-        reasons.add(stream.streamId(), applier.reasons(), stream.options().notes().keySet());
         stream.setOptions(applier.options());
         return next;
     }

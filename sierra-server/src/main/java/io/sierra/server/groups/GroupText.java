@@ -152,6 +152,7 @@ public final class GroupText {
                                 .put("sequence", note.sequence())
                                 .put("deliveries", note.deliveries())
                                 .put("retry_at", note.retryAtMillis())
+                                .put("text_at", note.reasonSequence())
                                 .put("exhausted", note.isExhausted()));
         FilterHistory history = options.history();
         if (history.saved() != null) {
@@ -232,7 +233,8 @@ public final class GroupText {
                                         note.path("sequence").asLong(),
                                         note.path("deliveries").asInt(),
                                         note.path("retry_at").asLong(),
-                                        note.path("exhausted").asBoolean())));
+                                        note.path("exhausted").asBoolean(),
+                                        note.path("text_at").asLong(RejectionNote.NO_REASON))));
         List<Group> passed = new ArrayList<>();
         for (JsonNode each : options.path("passed")) {
             passed.add(readChecked(each));

@@ -68,7 +68,6 @@ public final class Groups implements AutoCloseable {
     private final MemberLivenessChecker liveness;
     private final Duration memberTimeout;
     private final StateBudget budget;
-    private final RejectionReasons reasons = new RejectionReasons();
 
     /**
      * The groups with members on this node, by name. Both joining and ending a group's thread use
@@ -179,7 +178,8 @@ public final class Groups implements AutoCloseable {
             String name, GroupMember member, Rejection rejection, long generation, long round)
             throws GroupException, IOException {
         require(Capability.REJECTIONS, "REJECT");
-        RejectedEvent event = RejectedEvent.read(rejection, node);
+        RejectedEvent event =
+                ReasonWriter.store(List.of(RejectedEvent.read(rejection, node)), node).getFirst();
         CompletableFuture<Void> done = new CompletableFuture<>();
         LocalGroupCoordinator found =
                 joined.computeIfPresent(
@@ -229,8 +229,7 @@ public final class Groups implements AutoCloseable {
                         new GroupStateStream(node, streamOf(name)),
                         liveness,
                         memberTimeout,
-                        new GroupMemory(budget, partitions()),
-                        reasons);
+                        new GroupMemory(budget, partitions()));
         threads.execute(() -> runGroup(name, group));
         return group;
     }
@@ -449,10 +448,7 @@ public final class Groups implements AutoCloseable {
                         visitor.accept(
                                 status,
                                 events.reportOf(
-                                        status.group(),
-                                        options,
-                                        reasons.of(streamOf(status.name())),
-                                        System.currentTimeMillis())));
+                                        status.group(), options, System.currentTimeMillis())));
     }
 
     /** Like {@link #forEach}, but only for groups stored on this node. */

@@ -110,12 +110,11 @@ final class LocalGroupCoordinator {
             GroupStateStream stream,
             MemberLivenessChecker liveness,
             Duration memberTimeout,
-            GroupMemory memory,
-            RejectionReasons reasons) {
+            GroupMemory memory) {
         this.memory = memory;
         this.timeout = new MemberTimeoutDetector(memberTimeout, System.nanoTime());
         this.stream = stream;
-        this.admission = new GroupAdmission(stream, liveness, reasons);
+        this.admission = new GroupAdmission(stream, liveness);
         this.liveness = liveness;
         this.scheduler = new ParkedStreamScheduler(stream.node());
     }
@@ -237,12 +236,14 @@ final class LocalGroupCoordinator {
 
     /** Adds a member. A subscriber receives its partitions at the next {@link #reconcile}. */
     void join(GroupMember member, Groups.Start start) throws GroupException, IOException {
-        List<RejectedEvent> rejected = new ArrayList<>();
+        List<RejectedEvent> read = new ArrayList<>();
         if (member instanceof NamedMember named) {
             for (Rejection rejection : named.rejections()) {
-                rejected.add(RejectedEvent.readIfAvailable(rejection, stream.node()));
+                read.add(RejectedEvent.readIfAvailable(rejection, stream.node()));
             }
         }
+        List<RejectedEvent> rejected =
+                read.isEmpty() ? read : ReasonWriter.store(read, stream.node());
         leaving.put(member.id(), member); // a failed append may still have been stored
         stream.awaitLatest();
         stream.createOrChange(known -> {

@@ -16,12 +16,28 @@ final class RedeliveryBackoff {
     /** The least factor before the last delivery, so that a low limit survives an outage too. */
     private static final int LAST_FACTOR = 5;
 
+    /** The outage that a rejected event survives with the default first delay or a longer one. */
+    private static final long OUTAGE_MILLIS = 600_000;
+
+    private static final int OUTAGE_FACTOR = 600;
+
     private RedeliveryBackoff() {}
 
     static long delayMillis(long firstMillis, int failures, int maxDeliveries) {
         int factor = 1 << Math.min(failures - 1, MAX_DOUBLINGS);
         boolean isLast = maxDeliveries > 0 && failures + 1 >= maxDeliveries;
         return firstMillis * Math.max(factor, isLast ? LAST_FACTOR : 1);
+    }
+
+    /**
+     * Returns the delay of a rejected event. Only its stream waits, so the last delivery can wait
+     * until an outage is over.
+     */
+    static long streamDelayMillis(long firstMillis, int failures, int maxDeliveries) {
+        long usual = delayMillis(firstMillis, failures, maxDeliveries);
+        return failures + 1 == maxDeliveries
+                ? Math.max(usual, Math.min(firstMillis * OUTAGE_FACTOR, OUTAGE_MILLIS))
+                : usual;
     }
 
     static long longestMillis(long firstMillis) {

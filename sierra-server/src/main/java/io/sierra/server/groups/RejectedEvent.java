@@ -14,8 +14,17 @@ import org.jspecify.annotations.Nullable;
  * A rejection, with what the group needs from its event.
  *
  * @param event null if the event has been deleted since its delivery, or is unreadable
+ * @param reasonSequence see {@link RejectionNote}
  */
-record RejectedEvent(Rejection request, Unacknowledged.@Nullable Event event) {
+record RejectedEvent(Rejection request, Unacknowledged.@Nullable Event event, long reasonSequence) {
+    private RejectedEvent(Rejection request, Unacknowledged.@Nullable Event event) {
+        this(request, event, RejectionNote.NO_REASON);
+    }
+
+    RejectedEvent withReasonAt(long sequence) {
+        return new RejectedEvent(request, event, sequence);
+    }
+
     /** Like {@link #read}, but an unavailable partition only makes its page be delivered again. */
     static RejectedEvent readIfAvailable(Rejection request, Node node) {
         try {

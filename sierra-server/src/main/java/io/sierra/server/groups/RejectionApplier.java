@@ -19,7 +19,6 @@ final class RejectionApplier {
     private final Group before;
     private final List<Share> shares;
     private final Map<String, RejectionNote> notes;
-    private final Map<String, String> reasons = new HashMap<>();
     private final GroupOptions options;
     private final long nowMillis;
 
@@ -59,11 +58,6 @@ final class RejectionApplier {
         return options.withNotes(notes);
     }
 
-    /** Returns the reasons of the rejections that {@link #apply} has applied, by note key. */
-    Map<String, String> reasons() {
-        return reasons;
-    }
-
     private Share with(RejectedEvent rejected, boolean restarts) {
         int id = rejected.request().partitionId();
         Share old = before.partitions().get(id);
@@ -84,10 +78,10 @@ final class RejectionApplier {
         int deliveries =
                 old.aside().deliveriesWith(event)
                         + (note != null && continuesCount ? note.deliveries() : 0);
-        long backoff =
-                RedeliveryBackoff.delayMillis(
-                        options.backoffMillis(), deliveries, before.maxDeliveries());
         if (previous == null && parkedCount >= SetAside.MAX_STREAMS) {
+            long backoff =
+                    RedeliveryBackoff.delayMillis(
+                            options.backoffMillis(), deliveries, before.maxDeliveries());
             SetAside aside = share.aside();
             long round = Math.max(aside.round() + 1, nowMillis + backoff);
             return new Share(
@@ -105,13 +99,15 @@ final class RejectionApplier {
         long atMillis = previous == null ? nowMillis : Math.max(nowMillis, previous.atMillis() + 1);
         SetAside aside = share.aside().with(event, atMillis);
         String key = RejectionNote.keyOf(id, aside.streams().getLast());
-        notes.put(key, noteOf(rejected, deliveries, backoff));
-        reasons.put(key, rejected.request().reason());
+        notes.put(key, noteOf(rejected, deliveries));
         Share parked = new Share(share.next(), share.owner(), aside);
         return restarts ? parked.restarted() : parked;
     }
 
-    private RejectionNote noteOf(RejectedEvent rejected, int deliveries, long backoffMillis) {
+    private RejectionNote noteOf(RejectedEvent rejected, int deliveries) {
+        long backoffMillis =
+                RedeliveryBackoff.streamDelayMillis(
+                        options.backoffMillis(), deliveries, before.maxDeliveries());
         long delay = rejected.request().delayMillis();
         boolean isExhausted =
                 delay == Rejection.BACKOFF
@@ -121,6 +117,11 @@ final class RejectionApplier {
                 isExhausted || delay == Rejection.PARK
                         ? 0
                         : nowMillis + (delay == Rejection.BACKOFF ? backoffMillis : delay);
-        return new RejectionNote(rejected.request().sequence(), deliveries, retryAt, isExhausted);
+        return new RejectionNote(
+                rejected.request().sequence(),
+                deliveries,
+                retryAt,
+                isExhausted,
+                rejected.reasonSequence());
     }
 }

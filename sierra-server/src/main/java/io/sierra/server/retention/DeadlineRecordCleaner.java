@@ -29,7 +29,8 @@ import java.util.stream.Stream;
  * Removes the records of finished deadlines from the partitions that this node leads, once a day. A
  * tombstone per stream would be larger than the record that it removes, so each partition gets one
  * prefix tombstone. It exempts the oldest pending deadlines, and ends before all other pending
- * ones. It also exempts ordinary streams that have the prefix. Not thread-safe.
+ * ones. It also exempts ordinary streams that have the prefix, and the {@link NeededReasons}. Not
+ * thread-safe.
  */
 final class DeadlineRecordCleaner {
     /** Times in task intervals: until the first pass or a retry, and between two passes. */
@@ -100,6 +101,7 @@ final class DeadlineRecordCleaner {
         long[] ends =
                 StreamCursor.watermarks(node, id -> node.leads(id) && node.failureOf(id) == null);
         Map<Integer, Plan> plans = new HashMap<>();
+        NeededReasons reasons = new NeededReasons(node);
         PendingDeadline.forEachRecordStream(
                 node.reader(),
                 ends,
@@ -111,7 +113,12 @@ final class DeadlineRecordCleaner {
                         return false;
                     }
                     int id = records.partitionId();
-                    add(records, ends[id], plans.computeIfAbsent(id, _ -> new Plan()), nowMillis);
+                    add(
+                            records,
+                            ends[id],
+                            plans.computeIfAbsent(id, _ -> new Plan()),
+                            reasons,
+                            nowMillis);
                     return true;
                 });
         for (Map.Entry<Integer, Plan> entry : plans.entrySet()) {
@@ -136,7 +143,8 @@ final class DeadlineRecordCleaner {
         }
     }
 
-    private void add(ListedStream records, long watermark, Plan plan, long nowMillis)
+    private void add(
+            ListedStream records, long watermark, Plan plan, NeededReasons reasons, long nowMillis)
             throws IOException {
         record First(long sequence, DeadlineStreamContents contents) {}
         First first =
@@ -160,7 +168,8 @@ final class DeadlineRecordCleaner {
                                 records.partitionKey(),
                                 watermark)
                         : first.contents;
-        if (contents == DeadlineStreamContents.ORDINARY_EVENTS) {
+        if (contents == DeadlineStreamContents.ORDINARY_EVENTS
+                || reasons.contains(records, watermark, nowMillis)) {
             plan.exempt(new Kept(name, first.sequence, first.sequence));
             return;
         }

@@ -105,8 +105,7 @@ final class LocalGroupCoordinatorTest {
                         stream(),
                         new MemberLivenessChecker(node),
                         Duration.ofNanos(1),
-                        new GroupMemory(budget, store.partitioning().partitionCount()),
-                        new RejectionReasons());
+                        new GroupMemory(budget, store.partitioning().partitionCount()));
     }
 
     /** Returns a working reader that reports all partitions as remote. */

@@ -70,7 +70,7 @@ public final class RealServer implements ServerUnderTest {
         node =
                 LocalNode.open(
                         NodeOptions.in(directory).withStore(store),
-                        FileDevice.open(directory),
+                        settings.device.apply(FileDevice.open(directory)),
                         settings.clock,
                         settings.deadlines);
         server =

@@ -7,11 +7,13 @@ import io.sierra.server.connection.FrontEndOptions;
 import io.sierra.server.resp.RespLimits;
 import io.sierra.server.retention.RetentionOptions;
 import io.sierra.storage.deadline.internal.DeadlineOptions;
+import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /** A server on a free port, backed by a {@link FakeNode}. */
 public final class TestServer implements ServerUnderTest {
@@ -66,6 +68,8 @@ public final class TestServer implements ServerUnderTest {
 
         /** Clock of a real node's store. */
         public ShiftedClock clock = new ShiftedClock();
+
+        public UnaryOperator<Device> device = UnaryOperator.identity();
 
         public DeadlineOptions deadlines = DeadlineOptions.DEFAULT;
 

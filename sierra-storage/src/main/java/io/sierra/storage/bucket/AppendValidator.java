@@ -2,6 +2,7 @@ package io.sierra.storage.bucket;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.event.StreamCheck;
+import io.sierra.protocol.event.internal.ReasonRecord;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
@@ -140,9 +141,10 @@ final class AppendValidator {
             if (head == null) {
                 head = heads.find(partitionId, check.streamId(), stream, key);
             }
-            // A tombstone and EAPPEND with AFTER may check a stream with any key.
+            // A tombstone, a reason and EAPPEND with AFTER may check a stream with any key.
             boolean allowsAnyKey =
                     transaction.isTombstone()
+                            || ReasonRecord.isKey(key)
                             || (event < transaction.size()
                                     && FractionalTime.is(
                                             transaction.events().get(event).timestampMillis()));

@@ -3,6 +3,7 @@ package io.sierra.storage.bucket;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.event.StreamCheck;
 import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.event.internal.ReasonRecord;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
@@ -388,24 +389,36 @@ final class DeadlineWriter {
     }
 
     /**
-     * Stages a tombstone for the records of a stream that the given tombstone erases or deletes. A
-     * pending deadline is kept if only earlier events are erased.
+     * Stages tombstones for the records of a stream that the given tombstone erases or deletes. A
+     * pending deadline is kept if only earlier events are erased. No rejection reason is kept,
+     * because a reason may quote any event of its stream.
      */
     private void removeRecords(NewTransaction append, int partitionId, Leader leader)
             throws IOException {
         byte[] payload = append.events().getFirst().payload();
         Erasure cause = Erasure.parse(partitionId, 0, 0, 0, payload);
-        if (cause == null
-                || (cause.expiry() != null && !cause.endsLife())
-                || !Deadline.isAllowedOn(cause.streamId())) {
+        if (cause == null || (cause.expiry() != null && !cause.endsLife())) {
             return;
         }
-        LastRecord last = lastRecord(partitionId, cause.streamId());
+        if (Deadline.isAllowedOn(cause.streamId())) {
+            removeRecords(Deadline.recordStreamOf(cause.streamId()), cause, append, leader);
+        }
+        removeRecords(ReasonRecord.streamOf(cause.streamId()), cause, append, leader);
+    }
+
+    private void removeRecords(
+            StreamId records, Erasure cause, NewTransaction append, Leader leader)
+            throws IOException {
+        int partitionId = cause.partitionId();
+        StreamId owner = Deadline.streamOf(records);
+        LastRecord last = lastRecord(partitionId, owner);
         if (last == null || last.isRemoved) {
             return;
         }
-        PartitionKey key = Erasure.keyIn(payload);
-        StreamId records = Deadline.recordStreamOf(cause.streamId());
+        PartitionKey key =
+                ReasonRecord.isStream(records)
+                        ? ReasonRecord.keyOf(partitionId)
+                        : Erasure.keyIn(append.events().getFirst().payload());
         StreamHead head = headOf(partitionId, records, key);
         boolean keepsLast =
                 last.deadline != null
@@ -438,7 +451,7 @@ final class DeadlineWriter {
         if (!keepsLast) {
             long sequence = appended.firstPartitionSequence();
             uncommitted.put(
-                    StreamKey.of(cause.streamId(), partitionId),
+                    StreamKey.of(owner, partitionId),
                     new LastRecord(partitionId, sequence, null, /* isRemoved= */ true));
         }
     }

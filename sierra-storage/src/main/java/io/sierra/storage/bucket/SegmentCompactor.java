@@ -4,6 +4,7 @@ import static io.sierra.storage.read.internal.EventViews.payloadOf;
 
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.event.internal.ReasonRecord;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.storage.Features;
@@ -489,7 +490,9 @@ final class SegmentCompactor implements AutoCloseable {
         }
         return switch (SystemStreamKind.of(stream.utf8(), stream.lengthBytes())) {
             case DEADLINE ->
-                    Deadline.isRecordStream(stream) && pending.contains(Deadline.streamOf(stream));
+                    ReasonRecord.isStream(stream)
+                            || (Deadline.isRecordStream(stream)
+                                    && pending.contains(Deadline.streamOf(stream)));
             case GROUP, PROCESSOR, PENDING -> tombstone.expiry() != null;
             case null, default -> false;
         };

@@ -33,8 +33,10 @@ public record Deadline(
     /** Maximum id length of a stream that has a deadline. */
     public static final int MAX_STREAM_LENGTH_BYTES = StreamId.MAX_LENGTH_BYTES - PREFIX.length();
 
+    static final String CANCELLED_NAME = "DeadlineCancelled";
+
     private static final byte[] SET = "DeadlineSet".getBytes(UTF_8);
-    private static final byte[] CANCELLED = "DeadlineCancelled".getBytes(UTF_8);
+    private static final byte[] CANCELLED = CANCELLED_NAME.getBytes(UTF_8);
     private static final byte[] NONE = {};
     private static final String VERSION_START = "{\"stream_version\":";
 

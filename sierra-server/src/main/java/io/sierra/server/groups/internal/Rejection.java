@@ -12,7 +12,7 @@ public record Rejection(int partitionId, long sequence, String reason, long dela
     /** Parks the event until an operator retries or skips it. */
     public static final long PARK = -2;
 
-    /** Limits the memory for the reasons of a group's parked streams. */
+    /** Limits the size of a listing of parked streams. */
     public static final int MAX_REASON_BYTES = 256;
 
     /** Returns the error text for a position that the acknowledged page does not contain. */

@@ -11,7 +11,7 @@ const COLUMNS = ['Group', 'Event', 'Reason', ['Deliveries'], 'Next attempt'];
 const CAUSES = {
     unacknowledged: 'Not acknowledged: the member crashed, timed out or polled without ACK.',
     parked_limit: 'Rejected while the group has the maximum number of parked streams.',
-    rejected: 'Rejected. The reason is erased, or was sent to another node or before a restart.',
+    rejected: 'Rejected. The reason is erased or unavailable.',
 };
 
 /** The parked streams of consumer groups, each with buttons to redeliver or skip its poison event. */

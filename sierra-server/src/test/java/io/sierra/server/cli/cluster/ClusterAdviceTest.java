@@ -5,6 +5,7 @@ import static io.sierra.server.cli.cluster.OperatedCluster.PARTITIONS;
 import static io.sierra.server.cli.cluster.OperatedCluster.commandIn;
 import static io.sierra.server.cli.cluster.OperatedCluster.find;
 import static io.sierra.server.cli.cluster.OperatedCluster.poll;
+import static io.sierra.server.testing.FillableDevice.fillable;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,12 +13,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RespClient;
-import io.sierra.storage.io.Device;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -369,22 +367,6 @@ final class ClusterAdviceTest {
 
             cluster.assertHealthy(0, 1, 2);
         }
-    }
-
-    private static Device fillable(Device disk, AtomicBoolean isFull) {
-        return (Device)
-                Proxy.newProxyInstance(
-                        Device.class.getClassLoader(),
-                        new Class<?>[] {Device.class},
-                        (_, method, arguments) -> {
-                            try {
-                                return isFull.get() && method.getName().equals("usableBytes")
-                                        ? (Object) (1L << 20)
-                                        : method.invoke(disk, arguments);
-                            } catch (InvocationTargetException e) {
-                                throw e.getCause();
-                            }
-                        });
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.sierra.server.commands.feed;
 import static io.sierra.server.commands.feed.GroupConsumer.appendStreams;
 import static io.sierra.server.commands.feed.GroupConsumer.awaitMembers;
 import static io.sierra.server.commands.feed.GroupConsumer.group;
+import static io.sierra.server.testing.FillableDevice.fillable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -22,6 +23,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -37,6 +39,7 @@ final class GroupRejectionTest {
     private static final int HOUR = 3_600_000;
 
     private final GroupConsumer a = new GroupConsumer("a");
+    private final AtomicBoolean isFull = new AtomicBoolean();
     private @TempDir Path directory;
     private RealServer server;
     private FeedClient client;
@@ -45,7 +48,11 @@ final class GroupRejectionTest {
     void start() throws IOException {
         StoreOptions store =
                 StoreOptions.defaults().withPartitioning(1, 1).withSegmentSizeBytes(1 << 20);
-        server = RealServer.with(store, directory, _ -> {});
+        server =
+                RealServer.with(
+                        store,
+                        directory,
+                        settings -> settings.device = disk -> fillable(disk, isFull));
         client = new FeedClient(server.connect());
     }
 
@@ -103,7 +110,7 @@ final class GroupRejectionTest {
 
         RespReply parked = listed("set_aside").getFirst();
         assertThat(textOf(parked.get("event_name"))).isEqualTo("客0");
-        assertThat(parked.map()).doesNotContainKey("reason");
+        assertThat(textOf(parked.get("reason"))).isEqualTo("größe fehlt");
         assertThat(parked.get("deliveries").number()).isEqualTo(1);
         assertThat(parked.get("next_attempt").number() - parked.get("time").number())
                 .isEqualTo(HOUR);
@@ -132,6 +139,45 @@ final class GroupRejectionTest {
         assertThat(parked.map()).doesNotContainKey("next_attempt");
         client.run("EGROUP", "g", "SKIP", "x");
         assertThat(next().names()).containsExactly("x1");
+    }
+
+    @Test
+    void lastDeliveryOfARejectedEvent_waitsOutAnOutageOfTenMinutes() throws IOException {
+        client.run("EGROUP", "g", "MAXDELIVERIES", 2);
+        append("x0");
+        a.poll(client, reject(a.poll(client).events().getFirst(), "down"));
+
+        RespReply delayed = listed("set_aside").getFirst();
+        assertThat(delayed.get("next_attempt").number() - delayed.get("time").number())
+                .isEqualTo(600_000);
+        append("y0");
+        assertThat(next().names()).containsExactly("y0");
+    }
+
+    @Test
+    void rejectionOnAFullDisk_fails_andCanBeRepeated() throws Exception {
+        append("x0", "x1");
+        JsonNode event = a.poll(client, "STREAMPREFIX", "x").events().getFirst();
+        Object[] rejection = reject(event, "bad", "PARK", "STREAMPREFIX", "x");
+        isFull.set(true);
+        for (int bytes : new int[] {100_000, 1_000, 0}) {
+            RespReply reply;
+            do {
+                reply = client.call("EAPPEND", "filler", "E", "PAYLOAD", "f".repeat(bytes));
+            } while (!reply.isError() || !reply.text().contains("disk"));
+        }
+
+        assertThat(client.error(a.command(rejection))).contains("disk");
+        assertThat(listed("set_aside")).isEmpty();
+        isFull.set(false);
+        while (client.call("EAPPEND", "filler", "E").isError()) {
+            Thread.sleep(5);
+        }
+
+        assertThat(a.poll(client, rejection).events()).isEmpty();
+        assertThat(listed("set_aside").getFirst().get("reason").text()).isEqualTo("bad");
+        client.run("EGROUP", "g", "RETRY");
+        assertThat(next("STREAMPREFIX", "x").names()).containsExactly("x0", "x1");
     }
 
     @Test
@@ -208,7 +254,7 @@ final class GroupRejectionTest {
     }
 
     @Test
-    void reason_isTruncated_isNeverStored_andIsErasedWithItsEvent() throws IOException {
+    void reason_isTruncated_isNotInTheGroupState_andIsErasedWithItsEvent() throws IOException {
         client.run("CONFIG", "SET", "slowlog-log-slower-than", 0);
         append("x0");
         a.poll(

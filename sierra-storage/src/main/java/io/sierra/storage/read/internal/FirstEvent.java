@@ -44,6 +44,14 @@ public final class FirstEvent {
         return Optional.ofNullable(visitor.value);
     }
 
+    /** Returns true if the event at a sequence exists and is not erased. */
+    public static boolean isIntact(
+            EventReader reader, int partitionId, long sequence, long watermark) throws IOException {
+        ScanRange only = ScanRange.ascending(sequence, sequence);
+        return inPartition(reader, partitionId, only, watermark, event -> !event.isErased())
+                .orElse(false);
+    }
+
     private static final class Visitor<T> implements EventVisitor {
         private final Function<EventView, @Nullable T> mapper;
         private @Nullable T value;

@@ -1,0 +1,156 @@
+package io.sierra.server.groups;
+
+import static io.sierra.storage.read.internal.EventViews.metadataOf;
+import static io.sierra.storage.read.internal.EventViews.payloadOf;
+
+import io.sierra.cluster.BlockingAppend;
+import io.sierra.cluster.Node;
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.StreamCheck;
+import io.sierra.protocol.event.internal.ReasonRecord;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.FirstEvent;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores the reasons of one request's rejections, before the group's state refers to them. A
+ * rejection whose reason cannot be stored still applies, so that the other streams continue.
+ */
+final class ReasonWriter {
+    private static final Logger LOG = LoggerFactory.getLogger(ReasonWriter.class);
+    private static final int MAX_ATTEMPTS = 5;
+
+    /** Well below the hour for which the cleanup keeps a record that no group refers to. */
+    private static final long REUSE_MILLIS = TimeUnit.MINUTES.toMillis(15);
+
+    private final Node node;
+    private final EventReader reader;
+    private final Map<RejectedEvent, RejectedEvent> stored = new HashMap<>();
+
+    /** One partition's new records, in the order of their events. */
+    private record Batch(int partitionId, List<RejectedEvent> events, Command.AppendMany append) {}
+
+    private ReasonWriter(Node node) {
+        this.node = node;
+        this.reader = node.reader().withoutRetries();
+    }
+
+    /** Returns the rejections with the sequences of their reasons. Blocks. */
+    static List<RejectedEvent> store(List<RejectedEvent> events, Node node) {
+        ReasonWriter writer = new ReasonWriter(node);
+        Map<Integer, List<RejectedEvent>> open =
+                events.stream()
+                        .filter(each -> each.event() != null)
+                        .collect(Collectors.groupingBy(each -> each.request().partitionId()));
+        for (int attempt = 1; !open.isEmpty(); attempt++) {
+            open = writer.append(open, attempt);
+        }
+        return events.stream().map(each -> writer.stored.getOrDefault(each, each)).toList();
+    }
+
+    /** Returns the events of the partitions in which a new tombstone requires another attempt. */
+    private Map<Integer, List<RejectedEvent>> append(
+            Map<Integer, List<RejectedEvent>> partitions, int attempt) {
+        List<Batch> batches = new ArrayList<>();
+        partitions.forEach((id, events) -> {
+            try {
+                if (attempt > 1) {
+                    GroupStateStream.awaitLatest(node, id);
+                }
+                prepare(id, events).ifPresent(batches::add);
+            } catch (GroupException | IOException e) {
+                logFailure(id, e);
+            }
+        });
+        Map<Integer, List<RejectedEvent>> open = new HashMap<>();
+        var results =
+                BlockingAppend.allTo(node, batches.stream().map(Batch::append).toList()).iterator();
+        for (Batch batch : batches) {
+            switch (results.next()) {
+                case AppendResult.Appended appended -> {
+                    long sequence = appended.firstPartitionSequence();
+                    for (RejectedEvent event : batch.events) {
+                        stored.put(event, event.withReasonAt(sequence++));
+                    }
+                }
+                case AppendResult.Refused(Failure.WrongExpectedVersion _)
+                        when attempt < MAX_ATTEMPTS ->
+                        open.put(batch.partitionId, batch.events);
+                case AppendResult.Refused(Failure failure) ->
+                        logFailure(batch.partitionId, new GroupException(failure));
+            }
+        }
+        return open;
+    }
+
+    /** The append fails after any new tombstone, so no reason follows its event's erasure. */
+    private Optional<Batch> prepare(int id, List<RejectedEvent> events) throws IOException {
+        long end = reader.watermark(id);
+        long tombstone = reader.streamVersion(Erasure.STREAM, Erasure.keyOf(id), end);
+        List<RejectedEvent> added = new ArrayList<>();
+        List<NewEvent> records = new ArrayList<>();
+        for (RejectedEvent rejected : events) {
+            Unacknowledged.Event event = rejected.event();
+            if (event != null && FirstEvent.isIntact(reader, id, event.sequence(), end)) {
+                StreamId stream = StreamId.of(event.stream());
+                var reason = new ReasonRecord(event.version(), rejected.request().reason());
+                Optional<Long> earlier = findRecent(reason, stream, id, end);
+                if (earlier.isPresent()) {
+                    stored.put(rejected, rejected.withReasonAt(earlier.get()));
+                } else {
+                    added.add(rejected);
+                    records.add(reason.toEvent(stream));
+                }
+            }
+        }
+        if (records.isEmpty()) {
+            return Optional.empty();
+        }
+        var expected = tombstone < 0 ? ExpectedVersion.empty() : ExpectedVersion.at(tombstone);
+        var checks = List.of(new StreamCheck(Erasure.STREAM, expected, /* eventsBefore= */ 0));
+        return Optional.of(
+                new Batch(
+                        id,
+                        added,
+                        new Command.AppendMany(ReasonRecord.keyOf(id), records, checks)));
+    }
+
+    /** Finds an equal record, so that the retries during an outage do not each store a copy. */
+    private Optional<Long> findRecent(ReasonRecord reason, StreamId stream, int id, long end)
+            throws IOException {
+        long oldestNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis() - REUSE_MILLIS);
+        return FirstEvent.inStream(
+                reader,
+                ReasonRecord.streamOf(stream),
+                ReasonRecord.keyOf(id),
+                new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ true),
+                end,
+                last ->
+                        last.timestampNanos() > oldestNanos
+                                        && reason.equals(
+                                                ReasonRecord.parse(
+                                                        payloadOf(last), metadataOf(last)))
+                                ? last.partitionSequence()
+                                : null);
+    }
+
+    private static void logFailure(int partitionId, Exception cause) {
+        LOG.debug("partition {}: cannot store the reason for a rejection", partitionId, cause);
+    }
+}
