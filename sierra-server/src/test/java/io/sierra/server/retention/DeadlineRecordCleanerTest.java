@@ -104,6 +104,24 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    void stats_agreesWithEcount_beforeAndAfterTheCleanup(@TempDir Path home) throws Exception {
+        place("{a}old");
+        place("{a}paid");
+        calls.ok("EAPPEND {a}paid Paid");
+        calls.ok("XGROUP CREATE {a}old g 0");
+        String[] stats = {"stats", "--dir", directory.toString()};
+        assertThat(CommandLineResult.of(home, stats).out()).contains(": 3 events, 2 streams");
+
+        clean(2);
+        clock.shift(Duration.ofHours(2));
+        await("the files are compacted", this::areRecordsCompacted);
+        place("new");
+
+        assertThat(CommandLineResult.of(home, stats).out())
+                .contains(": " + calls.ok("ECOUNT").get("events").number() + " events");
+    }
+
+    @Test
     void unusualIds_areExempted() throws Exception {
         place("{a}paid");
         List<String> ids =

@@ -1,6 +1,7 @@
 package io.sierra.storage.stats;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.Features;
 import io.sierra.storage.check.LogEnd;
 import io.sierra.storage.check.SegmentFile;
@@ -10,7 +11,6 @@ import io.sierra.storage.index.IndexWalk;
 import io.sierra.storage.index.StreamCounts;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.read.StreamKey;
-import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameReader.Verdict;
 import io.sierra.storage.segment.FrameSearch;
@@ -23,7 +23,6 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -38,6 +37,7 @@ public final class StatsReader {
 
     private final StoreFiles store;
     private final int largest;
+    private final boolean isVisibleOnly;
     private final LongConsumer readBytes;
     private final List<BucketStats> buckets = new ArrayList<>();
     private final List<PartitionStats> partitions = new ArrayList<>();
@@ -45,7 +45,9 @@ public final class StatsReader {
 
     private record StreamCount(long keyHigh, long keyLow, long events, int segment, long version) {}
 
-    private StatsReader(StoreFiles store, int largest, LongConsumer readBytes) {
+    private StatsReader(
+            StoreFiles store, int largest, LongConsumer readBytes, boolean isVisibleOnly) {
+        this.isVisibleOnly = isVisibleOnly;
         this.store = store;
         this.largest = largest;
         this.readBytes = readBytes;
@@ -53,7 +55,7 @@ public final class StatsReader {
 
     /** Estimates how many bytes {@link #read} will read. */
     public static long plannedBytes(StoreFiles store) throws IOException {
-        StatsReader reader = new StatsReader(store, 0, _ -> {});
+        StatsReader reader = new StatsReader(store, 0, _ -> {}, /* isVisibleOnly= */ false);
         long bytes = 0;
         for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
             List<SegmentFile> segments = reader.segments(bucketId);
@@ -72,17 +74,27 @@ public final class StatsReader {
      */
     public static StoreStats read(StoreFiles store, int largest, LongConsumer readBytes)
             throws IOException {
-        StatsReader reader = new StatsReader(store, largest, readBytes);
+        return new StatsReader(store, largest, readBytes, /* isVisibleOnly= */ false).readAll();
+    }
+
+    /** Like {@link #read}, but counts as {@code ECOUNT} does, instead of counting sequences. */
+    @Internal
+    public static StoreStats readVisible(StoreFiles store, int largest, LongConsumer readBytes)
+            throws IOException {
+        return new StatsReader(store, largest, readBytes, /* isVisibleOnly= */ true).readAll();
+    }
+
+    private StoreStats readAll() throws IOException {
         for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
-            reader.readBucket(bucketId);
+            readBucket(bucketId);
         }
-        reader.partitions.sort(Comparator.comparingInt(PartitionStats::partitionId));
-        reader.streams.sort(Comparator.comparingLong(StreamStats::events).reversed());
+        partitions.sort(Comparator.comparingInt(PartitionStats::partitionId));
+        streams.sort(Comparator.comparingLong(StreamStats::events).reversed());
         return new StoreStats(
                 store.meta(),
-                reader.buckets,
-                reader.partitions,
-                reader.streams.subList(0, Math.min(largest, reader.streams.size())));
+                buckets,
+                partitions,
+                streams.subList(0, Math.min(largest, streams.size())));
     }
 
     private void requireNewest(SegmentFile newest) throws IOException {
@@ -113,13 +125,20 @@ public final class StatsReader {
                                 counts.openSegment());
             }
             long streamCount = countStreams(bucketId, counts, streamIndexBytes(bucketId, segments));
-            addPartitions(bucketId, end.positions());
+            Map<Integer, Long> events = new HashMap<>();
+            end.positions().forEach(p -> events.put(p.partitionId(), p.nextSequence()));
+            if (isVisibleOnly) {
+                VisibleEvents visible = new VisibleEvents(store, bucketId, segments);
+                events.replaceAll(visible::of);
+                streamCount = Math.max(0, streamCount - visible.hiddenStreams());
+            }
+            addPartitions(bucketId, events);
             List<Long> archived = archivedLengths(segments);
             buckets.add(
                     new BucketStats(
                             bucketId,
                             segments.size(),
-                            events(end.positions()),
+                            events.values().stream().mapToLong(Long::longValue).sum(),
                             streamCount,
                             dataBytes(segments, end.fileOffset()),
                             fileBytes(segments),
@@ -196,9 +215,7 @@ public final class StatsReader {
         return new StreamStats(unknown, -1, counted.events());
     }
 
-    private void addPartitions(int bucketId, Collection<Position> positions) throws IOException {
-        Map<Integer, Long> events = new HashMap<>();
-        positions.forEach(p -> events.put(p.partitionId(), p.nextSequence()));
+    private void addPartitions(int bucketId, Map<Integer, Long> events) throws IOException {
         Map<Integer, String> damages = store.damageNotes(bucketId);
         for (int id : store.partitionIds(bucketId)) {
             partitions.add(
@@ -208,10 +225,6 @@ public final class StatsReader {
                             events.getOrDefault(id, 0L),
                             damages.getOrDefault(id, "")));
         }
-    }
-
-    private static long events(Collection<Position> positions) {
-        return positions.stream().mapToLong(Position::nextSequence).sum();
     }
 
     private static long dataBytes(List<SegmentFile> segments, long openEnd) {

@@ -26,8 +26,8 @@ import picocli.CommandLine.Option;
         name = "stats",
         description = {
             "Show the number of segments, events and streams in a store, and its size on disk.",
-            "The command reads only the indexes and the newest segment of each bucket. You can run"
-                    + " it while a server is running."
+            "The command reads only the indexes and the segments that they do not cover yet. You"
+                    + " can run it while a server is running."
         },
         exitCodeList = {"0:Success.", "1:The command failed.", "2:Invalid usage."},
         footer = {"  sierradb stats --dir /var/lib/sierradb", "  sierradb stats --top 50 --json"})
@@ -57,7 +57,7 @@ final class StatsCommand extends StoreCommand {
             PartialStoreWarning.print(store, err());
             ReadProgress progress = new ReadProgress(progress(Progress.Unit.BYTES));
             progress.plan(StatsReader.plannedBytes(store));
-            StoreStats stats = StatsReader.read(store, top, progress);
+            StoreStats stats = StatsReader.readVisible(store, top, progress);
             progress.end();
             CompressedSegments compressed = CompressedSegments.of(store);
             if (json) {
@@ -85,13 +85,10 @@ final class StatsCommand extends StoreCommand {
                 sum(stats, BucketStats::streams),
                 sum(stats, BucketStats::segments),
                 stats.store().segmentSizeBytes());
-        out.println(
-                "events and streams include the records of deadlines and XREADGROUP groups; ECOUNT"
-                        + " excludes them");
         if (stats.store().features().contains(Features.EXPIRED)) {
             out.println(
-                    "events, streams and data bytes include expired events; ECOUNT and verify"
-                            + " exclude them");
+                    "streams and data bytes include expired events; event counts include them until"
+                            + " compaction");
         }
         if (compressed.segments() > 0) {
             out.printf(
