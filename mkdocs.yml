@@ -77,6 +77,7 @@ nav:
   - Develop:
       - develop/concurrency-and-retries.md
       - develop/transactions.md
+      - develop/rules-across-entities.md
       - develop/unique-values.md
       - develop/reading-events.md
       - develop/subscriptions.md

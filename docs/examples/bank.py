@@ -1,35 +1,26 @@
 """Bank accounts on SierraDB: the program of the tutorial."""
 
-import argparse
 import json
 import os
 import sqlite3
+import sys
 import time
 import uuid
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
 import redis  # type: ignore[import-not-found, unused-ignore]
 
-port = int(os.environ.get("BANK_PORT", "9090"))
-client: Any = redis.Redis(host="127.0.0.1", port=port, decode_responses=True, socket_timeout=15)
-
-
-def as_dict(reply: Any) -> dict[str, Any]:
-    """A map arrives as a dict over RESP3, and as a flat list over RESP2."""
-    return reply if isinstance(reply, dict) else dict(zip(reply[::2], reply[1::2], strict=True))
-
-
-FIELDS = ("stream_version", "event_id", "event_name", "payload")
+url = os.environ.get("STORE_URL", "redis://127.0.0.1:9090")
+client: Any = redis.Redis.from_url(url, protocol=3, decode_responses=True, socket_timeout=15)
 
 
 def read_stream(stream: str) -> Iterator[dict[str, Any]]:
     start = 0
     while True:
-        page = as_dict(client.execute_command("ESCAN", stream, start, "+", "FIELDS", len(FIELDS), *FIELDS))
-        for values in page["events"]:
-            event = dict(zip(FIELDS, values, strict=True))
+        page = json.loads(call("ESCAN", stream, start, "+", "FORMAT", "JSON"))
+        for event in page["events"]:
             yield event
             start = event["stream_version"] + 1
         if not page["has_more"]:
@@ -38,7 +29,7 @@ def read_stream(stream: str) -> Iterator[dict[str, Any]]:
 
 def balance_change(event: dict[str, Any]) -> int:
     sign = {"Deposited": 1, "Withdrawn": -1}.get(event["event_name"])
-    return sign * int(json.loads(event["payload"])["amount"]) if sign else 0
+    return sign * int(event["payload"]["amount"]) if sign else 0
 
 
 @dataclass
@@ -57,8 +48,12 @@ def load(stream: str) -> Account:
     return account
 
 
+def event_id_of(stream: str, request_id: str) -> str:
+    return str(uuid.uuid5(uuid.NAMESPACE_URL, f"bank:{stream}/{request_id}"))
+
+
 def handle(stream: str, event_name: str, amount: int, request_id: str) -> str:
-    event_id = str(uuid.uuid5(uuid.NAMESPACE_URL, f"bank:{stream}/{request_id}"))
+    event_id = event_id_of(stream, request_id)
     payload = json.dumps({"amount": amount})
     while True:
         account = load(stream)
@@ -66,7 +61,8 @@ def handle(stream: str, event_name: str, amount: int, request_id: str) -> str:
         if event_name == "Withdrawn" and amount > account.balance and not is_retry:
             return f"rejected: the balance is {account.balance}"
         try:
-            reply = append(stream, event_name, payload, "EXPECTED_VERSION", account.version, "EVENT_ID", event_id)
+            options = ("EXPECTED_VERSION", account.version, "EVENT_ID", event_id)
+            reply = call("EAPPEND", stream, event_name, payload, *options)
             return f"stored as version {reply['stream_version']}"
         except redis.ResponseError as error:
             if str(error).startswith("IDCONFLICT"):
@@ -75,19 +71,24 @@ def handle(stream: str, event_name: str, amount: int, request_id: str) -> str:
                 raise
 
 
-def append(*arguments: str | int) -> dict[str, Any]:
+CODES = ("ACTORSTOPPED", "CLUSTERDOWN", "MAILBOXFULL", "TRYAGAIN", "UNKNOWN", "WRITEERR")
+# redis-py turns two of the codes into classes.
+FAULTS = (redis.ConnectionError, redis.TimeoutError, redis.exceptions.TryAgainError, redis.exceptions.ClusterDownError)
+
+
+def retry(send: Callable[[], Any]) -> Any:
     for pause in (0.1, 0.5, 2, 5):
         try:
-            return as_dict(client.execute_command("EAPPEND", *arguments))
-        except (redis.ConnectionError, redis.TimeoutError):
-            pass
+            return send()
         except redis.RedisError as error:
-            # Recent versions of redis-py have a class for TRYAGAIN, and remove the code from the text.
-            is_temporary = str(error).startswith(("TRYAGAIN", "UNKNOWN", "MAILBOXFULL"))
-            if not is_temporary and not isinstance(error, redis.exceptions.TryAgainError):
+            if not isinstance(error, FAULTS) and not str(error).startswith(CODES):
                 raise
         time.sleep(pause)
-    return as_dict(client.execute_command("EAPPEND", *arguments))
+    return send()
+
+
+def call(*command: str | int) -> Any:
+    return retry(lambda: client.execute_command(*command))
 
 
 ADD_TO_BALANCE = """
@@ -108,8 +109,8 @@ def catch_up(db: sqlite3.Connection) -> int:
         with db:  # One transaction stores the balances and the token.
             db.execute("BEGIN IMMEDIATE")
             (token,) = db.execute("SELECT token FROM checkpoint").fetchone()
-            page = as_dict(client.execute_command("EFEED", "AFTER", token, "STREAMPREFIX", "account-"))
-            for event in map(as_dict, page["events"]):
+            page = json.loads(call("EFEED", "AFTER", token, "STREAMPREFIX", "account-", "FORMAT", "JSON"))
+            for event in page["events"]:
                 db.execute(ADD_TO_BALANCE, (event["stream_id"], balance_change(event)))
             db.execute("UPDATE checkpoint SET token = ?", (page["token"],))
         applied += len(page["events"])
@@ -125,17 +126,22 @@ def print_balances() -> None:
 
 
 def place_order(stream: str, due: str) -> str:
-    transaction = client.pipeline(transaction=True)
-    transaction.execute_command("EAPPEND", stream, "OrderPlaced", "EXPECTED_VERSION", "empty")
+    event_id = event_id_of(stream, "order")
+    transaction = client.pipeline()
+    transaction.execute_command("EAPPEND", stream, "OrderPlaced", "EXPECTED_VERSION", "empty", "EVENT_ID", event_id)
     transaction.execute_command("ELATER", due, stream, "OrderExpired")
-    transaction.execute()
-    return "placed"
+    try:
+        transaction.execute()
+        return "placed"
+    except redis.ResponseError as error:
+        if not str(error).startswith(("IDCONFLICT", "WRONGVER")):
+            raise
+        return "rejected: a different order has this number"
 
 
 def pay_order(stream: str) -> str:
-    event_id = str(uuid.uuid5(uuid.NAMESPACE_URL, f"bank:{stream}/payment"))
     try:
-        append(stream, "OrderPaid", "EXPECTED_VERSION", 0, "EVENT_ID", event_id)
+        call("EAPPEND", stream, "OrderPaid", "EXPECTED_VERSION", 0, "EVENT_ID", event_id_of(stream, "payment"))
         return "paid"
     except redis.ResponseError as error:
         if not str(error).startswith("WRONGVER"):
@@ -143,32 +149,15 @@ def pay_order(stream: str) -> str:
         return f"rejected: the order's events are {[event['event_name'] for event in read_stream(stream)]}"
 
 
-def main() -> None:
-    event_names = {"deposit": "Deposited", "withdraw": "Withdrawn"}
-    parser = argparse.ArgumentParser()
-    commands = parser.add_subparsers(dest="command", required=True)
-    commands.add_parser("balances")
-    order = commands.add_parser("order")
-    order.add_argument("number")
-    order.add_argument("due")
-    commands.add_parser("pay").add_argument("number")
-    for name in event_names:
-        command = commands.add_parser(name)
-        command.add_argument("account")
-        command.add_argument("amount", type=int)
-        command.add_argument("request_id")
-    args = parser.parse_args()
-    if args.command == "balances":
-        print_balances()
-    elif args.command == "order":
-        print(place_order(f"order-{args.number}", args.due))
-    elif args.command == "pay":
-        print(pay_order(f"order-{args.number}"))
-    elif args.amount <= 0:
-        parser.error("the amount must be positive")
-    else:
-        print(handle(f"account-{args.account}", event_names[args.command], args.amount, args.request_id))
-
-
 if __name__ == "__main__":
-    main()
+    match sys.argv[1:]:
+        case ["deposit" | "withdraw" as verb, name, amount, request_id] if amount.isdecimal() and int(amount) > 0:
+            print(handle(f"account-{name}", "Deposited" if verb == "deposit" else "Withdrawn", int(amount), request_id))
+        case ["balances"]:
+            print_balances()
+        case ["order", number, due]:
+            print(retry(lambda: place_order(f"order-{number}", due)))
+        case ["pay", number]:
+            print(pay_order(f"order-{number}"))
+        case _:
+            sys.exit("usage: deposit|withdraw NAME AMOUNT REQUEST_ID, balances, order NUMBER DUE, pay NUMBER")

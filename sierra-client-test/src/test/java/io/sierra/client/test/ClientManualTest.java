@@ -147,6 +147,30 @@ class ClientManualTest {
         }
     }
 
+    @Test
+    @SystemTest
+    void enrollmentExample_enforcesItsRules() throws Exception {
+        try (RealServer server = new RealServer()) {
+            Process run =
+                    new ProcessBuilder(
+                                    ChildJvm.JAVA,
+                                    ChildJvm.QUICK_START,
+                                    "-cp",
+                                    Java17Test.classPath(),
+                                    "../docs/examples/Enrollment.java",
+                                    "127.0.0.1:" + server.address().getPort())
+                            .redirectErrorStream(true)
+                            .start();
+
+            assertThat(new String(run.getInputStream().readAllBytes(), UTF_8))
+                    .isEqualTo(
+                            "the address or the id is taken\n"
+                                    + "enrolled\n".repeat(5)
+                                    + "the student has five courses\nthe course is full\n"
+                                    + "[FREE, PAID, CANCELED]\n");
+        }
+    }
+
     /** Returns all pages except those that SpringManualTest and ReadmeTest check. */
     private static String clientPages() throws IOException {
         StringBuilder text = new StringBuilder();

@@ -53,7 +53,7 @@ final class ExampleConfigTest {
     void downgradeTable_listsEachSettingUnderTheReleaseThatAddedIt() throws Exception {
         List<String> released =
                 Files.readAllLines(Path.of("src/test/resources/released-settings.txt"));
-        List<String> page = Files.readAllLines(Path.of("../docs/operate/upgrade.md"));
+        List<String> page = Files.readAllLines(Path.of("../CHANGELOG.md"));
         List<String> rows = page.subList(page.indexOf("| Downgrade below | Remove |"), page.size());
         String current =
                 Files.readAllLines(Path.of("../CHANGELOG.md")).stream()
@@ -72,7 +72,7 @@ final class ExampleConfigTest {
             if (!release.equals("01e81964")) {
                 assertThat(rows)
                         .withFailMessage(
-                                "add %s to the row %s of the downgrade table in upgrade.md",
+                                "add %s to the row %s of the downgrade table in CHANGELOG.md",
                                 key, release)
                         .anyMatch(row ->
                                 row.startsWith("| " + release + " |")

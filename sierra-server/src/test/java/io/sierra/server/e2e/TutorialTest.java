@@ -2,9 +2,8 @@ package io.sierra.server.e2e;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
-import io.sierra.server.testing.RealServer;
+import io.sierra.server.testing.RespClient;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,15 +17,12 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The tutorial shows the whole example program, and its commands print what the page says. */
-@Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = ThreadMode.SEPARATE_THREAD)
 class TutorialTest {
     private static final Path PAGE = Path.of("..", "docs", "start", "tutorial.md");
     private static final Path PROGRAM = Path.of("..", "docs", "examples", "bank.py");
     private static final Pattern COMMAND_AND_OUTPUT =
             Pattern.compile("(?m)^\\$ (.+)\n((?:[^$].*\n)*)");
-
-    /** Debian's python3-redis is visible only to the system's Python. */
-    private static final List<String> PYTHONS = List.of("python3", "/usr/bin/python3");
 
     @Test
     void codeBlocks_matchTheTutorialSource() throws IOException {
@@ -35,39 +31,56 @@ class TutorialTest {
 
     @Test
     @SystemTest
-    void theCommandsPrintWhatThePageShows(@TempDir Path directory) throws Exception {
-        String python = pythonWithRedis();
+    void tutorialAndWorker_runAsTheUserOfTheChecklist(@TempDir Path directory) throws Exception {
+        PythonExamples python = new PythonExamples(directory);
         List<MatchResult> steps =
                 COMMAND_AND_OUTPUT.matcher(String.join("", blocks("console"))).results().toList();
         assertThat(steps).hasSizeGreaterThan(8);
         Files.copy(PROGRAM, directory.resolve("bank.py"));
 
-        try (RealServer server = new RealServer()) {
+        try (ServerProcess server = ServerProcess.start(directory.resolve("data"))) {
+            String url = ChecklistUsers.createOn(server);
             for (MatchResult step : steps) {
-                ProcessBuilder shell = shell(step.group(1).replace("python3", python));
-                shell.environment().put("BANK_PORT", Integer.toString(server.address().getPort()));
-                Process process = shell.directory(directory.toFile()).start();
-
-                assertThat(new String(process.getInputStream().readAllBytes(), UTF_8))
+                ProcessBuilder shell =
+                        python.shell(step.group(1), url).directory(directory.toFile());
+                assertThat(PythonExamples.outputOf(shell))
                         .as(step.group(1))
                         .isEqualTo(step.group(2));
-                assertThat(process.waitFor()).as(step.group(1)).isZero();
+            }
+            Process worker = python.shell("exec python3 -m feed_worker worker-1", url).start();
+            try (RespClient shop = server.connect()) {
+                assertThat(worker.inputReader(UTF_8).readLine())
+                        .isEqualTo("account-alice 0 Deposited");
+                for (String command :
+                        List.of(
+                                "AUTH shop shop-secret",
+                                "EGROUP billing RETRY",
+                                "ESUBS GROUPS",
+                                "XGROUP CREATE invoices billing 0 MKSTREAM",
+                                "AUTH admin admin-secret",
+                                "EERASE order-17 - +")) {
+                    assertThat(shop.call(command.split(" "))).as(command).doesNotStartWith("-");
+                }
+                worker.toHandle().destroy();
+                assertThat(worker.waitFor()).isZero();
+            } finally {
+                worker.destroyForcibly();
             }
         }
     }
 
-    private static String pythonWithRedis() throws IOException, InterruptedException {
-        for (String python : PYTHONS) {
-            ProcessBuilder check = shell(python + " -c 'import redis'");
-            if (check.redirectOutput(ProcessBuilder.Redirect.DISCARD).start().waitFor() == 0) {
-                return python;
-            }
-        }
-        return abort("SKIPPED: the tutorial: redis-py is not installed");
-    }
+    @Test
+    void examples_retryTheErrorsThatTheReferenceNames() throws IOException {
+        List<String> codes =
+                Pattern.compile("(?m)^\\| \\[`(\\w+)`.*\\| Yes, [^|]*\\|$")
+                        .matcher(Files.readString(Path.of("../docs/reference/errors.md")))
+                        .results()
+                        .map(row -> '"' + row.group(1) + '"')
+                        .toList();
 
-    private static ProcessBuilder shell(String command) {
-        return new ProcessBuilder("sh", "-c", command).redirectErrorStream(true);
+        assertThat(codes).isNotEmpty();
+        assertThat(Files.readString(PROGRAM)).contains(codes);
+        assertThat(Files.readString(PROGRAM.resolveSibling("decisions.py"))).contains(codes);
     }
 
     private static List<String> blocks(String language) throws IOException {

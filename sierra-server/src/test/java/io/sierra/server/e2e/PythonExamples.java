@@ -1,0 +1,46 @@
+package io.sierra.server.e2e;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+
+/** Runs Python with a current redis-py. Debian's package is too old for RESP3. */
+final class PythonExamples {
+    static final Path DIRECTORY = Path.of("..", "docs", "examples").toAbsolutePath();
+
+    private final Path environment;
+
+    /** Installs redis-py into a virtual environment, as the tutorial does. */
+    PythonExamples(Path environment) throws IOException, InterruptedException {
+        this.environment = environment;
+        assumeTrue(
+                shell("python3 -c 'import ensurepip'", "").start().waitFor() == 0,
+                "SKIPPED: the Python examples: python3 with venv is not installed");
+        outputOf(
+                shell("python3 -m venv . && bin/pip install --quiet redis==8.2.1", "")
+                        .directory(environment.toFile()));
+    }
+
+    /** Prepares a shell command whose {@code python3} can import the examples. */
+    ProcessBuilder shell(String command, String storeUrl) {
+        ProcessBuilder shell = new ProcessBuilder("sh", "-c", command).redirectErrorStream(true);
+        Map<String, String> variables = shell.environment();
+        variables.put("PATH", environment.resolve("bin") + ":" + variables.get("PATH"));
+        variables.put("PYTHONPATH", DIRECTORY.toString());
+        variables.put("PYTHONDONTWRITEBYTECODE", "1");
+        variables.put("STORE_URL", storeUrl);
+        return shell;
+    }
+
+    /** Runs a command that must succeed. */
+    static String outputOf(ProcessBuilder command) throws IOException, InterruptedException {
+        Process process = command.start();
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertThat(process.waitFor()).as("%s: %s", command.command(), output).isZero();
+        return output;
+    }
+}
