@@ -7,6 +7,7 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.read.ElsewhereException;
@@ -25,6 +26,7 @@ import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
 import io.sierra.storage.read.internal.PartitionScan;
+import io.sierra.storage.segment.LostRange;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -246,12 +248,25 @@ final class ClusterReader implements EventReader {
         if (isHere(partitionId, watermark)) {
             return store.expiredRange(partitionId, firstSequence, endSequence);
         }
+        return ExpiredRangeCodec.read(
+                askExpired(partitionId, watermark, firstSequence, endSequence));
+    }
+
+    @Internal
+    @Override
+    public @Nullable LostRange lostRange(int partitionId, long sequence) throws IOException {
+        long end = sequence + 1;
+        return isHere(partitionId, end)
+                ? store.lostRange(partitionId, sequence)
+                : ExpiredRangeCodec.readLoss(askExpired(partitionId, end, sequence, end));
+    }
+
+    private MessageReader askExpired(int partitionId, long watermark, long first, long end)
+            throws IOException {
         ReadRequest request =
                 new ReadRequest.ExpiredEvents(
-                        new ReadRequest.PartitionBound(partitionId, watermark),
-                        firstSequence,
-                        endSequence);
-        return ExpiredRangeCodec.read(new MessageReader(others().ask(request, timeout).events()));
+                        new ReadRequest.PartitionBound(partitionId, watermark), first, end);
+        return new MessageReader(others().ask(request, timeout).events());
     }
 
     /** Builds the request for the remainder of a range. */

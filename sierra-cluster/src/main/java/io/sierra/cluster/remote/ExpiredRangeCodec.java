@@ -4,8 +4,11 @@ import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.segment.LostEntries;
+import io.sierra.storage.segment.LostRange;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 final class ExpiredRangeCodec {
     private ExpiredRangeCodec() {}
@@ -32,5 +35,39 @@ final class ExpiredRangeCodec {
                             in.number(), new StreamKey(in.int64(), in.int64()), in.number()));
         }
         return new ExpiredRange(end, lost, versions);
+    }
+
+    /**
+     * Extends the answer for a single sequence. Releases before 0.6.0 omit and ignore this part.
+     */
+    static void writeLoss(@Nullable LostRange loss, MessageWriter out) {
+        if (loss != null) {
+            out.number(loss.firstSequence())
+                    .number(loss.endSequence())
+                    .number(loss.versions().size());
+            for (LostEntries.Versions lost : loss.versions()) {
+                out.int64(lost.keyHigh())
+                        .int64(lost.keyLow())
+                        .number(lost.firstVersion())
+                        .number(lost.count());
+            }
+        }
+    }
+
+    /** Reads a whole answer, and returns only its loss. */
+    static @Nullable LostRange readLoss(MessageReader in) {
+        var _ = read(in);
+        if (!in.hasMore()) {
+            return null;
+        }
+        long first = in.number();
+        long end = in.number();
+        List<LostEntries.Versions> versions = new ArrayList<>();
+        for (int left = in.count(); left > 0; left--) {
+            versions.add(
+                    new LostEntries.Versions(
+                            in.int64(), in.int64(), in.number(), in.smallNumber()));
+        }
+        return new LostRange(first, end, versions);
     }
 }

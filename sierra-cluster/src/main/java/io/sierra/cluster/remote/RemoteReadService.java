@@ -305,6 +305,9 @@ final class RemoteReadService implements AutoCloseable {
                             long first,
                             long end) -> {
                 ExpiredRangeCodec.write(store.expiredRange(part.partitionId(), first, end), out);
+                if (end == first + 1) {
+                    ExpiredRangeCodec.writeLoss(store.lostRange(part.partitionId(), first), out);
+                }
                 yield 0;
             }
             case ReadRequest.FindEvent find -> asNumber(store.get(find.id(), page));

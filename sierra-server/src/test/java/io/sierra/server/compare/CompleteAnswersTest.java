@@ -88,6 +88,7 @@ final class CompleteAnswersTest {
             ECOUNT PREFIX k-
             ERETAIN
             ECUT FRACTIONS # 0 1
+            ECUT LOST # 0
             ESUBS WORKERS
             ESUBS GROUPS
             EGROUP group-# SKIP s-#

@@ -48,6 +48,9 @@ public record BackupManifest(
     /** A base, which an older release would restore without its deltas. */
     private static final int FORMAT_VERSION_OF_BASE = 5;
 
+    /** A backup in which a partition ends early, which an older release would take for complete. */
+    private static final int FORMAT_VERSION_OF_LAGGING = 6;
+
     private static final String FORMAT_VERSION_FIELD = "format_version";
 
     private static final ObjectMapper JSON =
@@ -112,6 +115,21 @@ public record BackupManifest(
         return manifest.withChecksum(manifest.computedChecksum());
     }
 
+    /** Returns this manifest for a backup in which a partition ends early. */
+    BackupManifest asLagging() {
+        BackupManifest manifest =
+                new BackupManifest(
+                        FORMAT_VERSION_OF_LAGGING,
+                        id,
+                        store,
+                        finishedAt,
+                        isOfOneInstant,
+                        segments,
+                        partitions,
+                        "");
+        return manifest.withChecksum(manifest.computedChecksum());
+    }
+
     /** Picks the oldest format version that suffices, so that older releases can read it. */
     private static int formatVersionOf(MetaFile store, List<SegmentCopy> segments) {
         if (segments.stream().anyMatch(copy -> copy.file().endsWith(BackupTarget.PACKED_SUFFIX))) {
@@ -143,10 +161,10 @@ public record BackupManifest(
 
     private static void requireKnownVersion(JsonNode fields, String file) throws IOException {
         int version = fields.path(FORMAT_VERSION_FIELD).asInt(FORMAT_VERSION);
-        if (version < FORMAT_VERSION || version > FORMAT_VERSION_OF_BASE) {
+        if (version < FORMAT_VERSION || version > FORMAT_VERSION_OF_LAGGING) {
             throw new IOException(
                     "%s has format version %d, but this release reads only versions %d to %d: use the release that wrote the backup"
-                            .formatted(file, version, FORMAT_VERSION, FORMAT_VERSION_OF_BASE));
+                            .formatted(file, version, FORMAT_VERSION, FORMAT_VERSION_OF_LAGGING));
         }
         List<String> features = new ArrayList<>();
         fields.path("store").path("features").forEach(name -> features.add(name.asText()));

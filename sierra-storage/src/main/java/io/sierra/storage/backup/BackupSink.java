@@ -23,6 +23,11 @@ interface BackupSink {
         /** Returns the next sequence of a partition. */
         long endOf(int partitionId);
 
+        /** Returns the sequence from which the sink lacks the erasures of a partition. */
+        default long erasuresEndOf(int partitionId) {
+            return endOf(partitionId);
+        }
+
         /** Returns null if there is no event to compare with the source. */
         @Nullable LastEvent lastEventOf(int partitionId) throws IOException;
     }
@@ -33,6 +38,10 @@ interface BackupSink {
 
     /** Appends a range of expired events. */
     default void addGone(int partitionId, long endSequence, List<LostEntries.Versions> lastVersions)
+            throws IOException {}
+
+    /** Appends a range of events whose loss was accepted. */
+    default void addLost(int partitionId, long endSequence, List<LostEntries.Versions> versions)
             throws IOException {}
 
     /** Applies a tombstone that follows the cut, without appending the tombstone. */

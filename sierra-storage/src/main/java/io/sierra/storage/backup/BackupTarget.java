@@ -54,6 +54,8 @@ import org.jspecify.annotations.Nullable;
  * segments/00000/0000000008-90ab…-damaged-5e….evts  a corrupt segment
  * manifests/2026-11-21T17-13-01.042Z.partial        marks the backup of a part of a cluster
  * manifests/2026-11-21T17-13-01.042Z.lagging        the partitions that end early in a backup
+ * manifests/2026-11-21T17-13-01.042Z.erasures       see {@link LaggingErasureFile}
+ * manifests/5d0c….loss                              the first backup after an accepted data loss
  * cold-segments                                     see {@link ColdCopyDevice}
  * LOCK                                              excludes other processes
  * </pre>
@@ -391,6 +393,29 @@ public final class BackupTarget implements AutoCloseable {
         }
     }
 
+    /** Records the first backup that was read after a loss, once its manifest is written. */
+    void markLoss(Optional<UUID> loss, String id) throws IOException {
+        if (loss.isPresent() && !isAfterLoss(loss.get(), id)) {
+            AtomicFile.write(device, lossPath(loss.get()), id.getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    /** Throws unless a backup is known to lack the events of the store's loss. */
+    void requireAfterLoss(Optional<UUID> loss, String id) throws IOException {
+        if (loss.isPresent() && !isAfterLoss(loss.get(), id)) {
+            throw new LostEventsInBackupException();
+        }
+    }
+
+    private boolean isAfterLoss(UUID loss, String id) throws IOException {
+        String first = device.exists(lossPath(loss)) ? text(lossPath(loss)) : "";
+        return BackupId.isValid(first) && first.compareTo(id) <= 0;
+    }
+
+    private static String lossPath(UUID loss) {
+        return MANIFESTS + "/" + loss + ".loss";
+    }
+
     private static String laggingPath(String id) {
         return MANIFESTS + "/" + id + LAGGING_SUFFIX;
     }
@@ -484,6 +509,7 @@ public final class BackupTarget implements AutoCloseable {
         device.delete(manifestPath(id));
         device.delete(partialPath(id));
         device.delete(laggingPath(id));
+        device.delete(LaggingErasureFile.pathOf(id));
     }
 
     /**
@@ -511,7 +537,12 @@ public final class BackupTarget implements AutoCloseable {
             objects().delete(file);
         }
         for (String id : ids) {
-            for (String file : List.of(manifestPath(id), partialPath(id), laggingPath(id))) {
+            for (String file :
+                    List.of(
+                            manifestPath(id),
+                            partialPath(id),
+                            laggingPath(id),
+                            LaggingErasureFile.pathOf(id))) {
                 objects().delete(file);
             }
         }

@@ -1,5 +1,6 @@
 package io.sierra.storage.backup;
 
+import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupManifest.PartitionEnd;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
@@ -10,6 +11,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the segments of all buckets of a network backup. */
@@ -72,8 +74,14 @@ final class BackupWriter implements BackupSink.Appender, Closeable {
     }
 
     @Override
-    public void recordTombstone(int partitionId, EventBackup.Event tombstone) {
-        bucketOf(partitionId).recordTombstone(partitionId, tombstone);
+    public void addLost(int partitionId, long endSequence, List<LostEntries.Versions> versions)
+            throws IOException {
+        bucketOf(partitionId).addLost(partitionId, endSequence, versions);
+    }
+
+    @Override
+    public void recordTombstone(int partitionId, EventBackup.Event tombstone) throws IOException {
+        bucketOf(partitionId).addLaterTombstone(partitionId, tombstone);
     }
 
     /** Completes a base that ends with a delta. */
@@ -82,12 +90,24 @@ final class BackupWriter implements BackupSink.Appender, Closeable {
                 last.baseId(),
                 last.extend(store),
                 () -> Instant.ofEpochMilli(last.millis()),
-                last.isOfOneInstant());
+                last.isOfOneInstant(),
+                last.lagging());
     }
 
     /** Makes the segments durable. The caller commits the backup by writing the manifest. */
-    Backup.Result finish(String id, MetaFile meta, InstantSource clock, boolean isOfOneInstant)
+    Backup.Result finish(
+            String id,
+            MetaFile meta,
+            InstantSource clock,
+            boolean isOfOneInstant,
+            Set<Integer> lagging)
             throws IOException {
+        if (target.isRestore() && meta.features().contains(Features.EXPIRED)) {
+            // An empty loss tells a verification why the tombstones of expired events are missing.
+            for (int partitionId : lagging) {
+                addLost(partitionId, endOf(partitionId), List.of());
+            }
+        }
         List<SegmentCopy> copies = new ArrayList<>();
         int copiedFiles = 0;
         long copiedBytes = 0;
@@ -103,11 +123,11 @@ final class BackupWriter implements BackupSink.Appender, Closeable {
                 partitions.add(new PartitionEnd(partitionId, end, end - 1));
             }
         }
-        return new Backup.Result(
+        BackupManifest manifest =
                 BackupManifest.of(
-                        id, meta, clock.instant().toString(), isOfOneInstant, copies, partitions),
-                copiedFiles,
-                copiedBytes);
+                        id, meta, clock.instant().toString(), isOfOneInstant, copies, partitions);
+        return new Backup.Result(
+                lagging.isEmpty() ? manifest : manifest.asLagging(), copiedFiles, copiedBytes);
     }
 
     @Override

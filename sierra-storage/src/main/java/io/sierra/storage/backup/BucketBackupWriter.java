@@ -12,6 +12,7 @@ import io.sierra.storage.check.LogEnd;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.erase.GoneRuns;
+import io.sierra.storage.erase.OrderFields;
 import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
@@ -41,6 +42,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -91,8 +93,8 @@ final class BucketBackupWriter implements AutoCloseable {
 
     private boolean hasExpiries;
 
-    /** True if the current segment has GONE frames, which stand in for expired events. */
-    private boolean hasGoneFrames;
+    /** True if the current segment has frames that stand in for expired or lost events. */
+    private boolean hasHoles;
 
     /** Creates a writer that continues {@code earlier}, the previous backup's segments. */
     BucketBackupWriter(
@@ -296,7 +298,7 @@ final class BucketBackupWriter implements AutoCloseable {
                         versions,
                         timestampsNanos,
                         erased);
-        recordTombstone(partitionId, transaction.getFirst());
+        recordTombstone(partitionId, transaction.getFirst(), /* coversTrimmed= */ false);
         lastEvents.put(partitionId, LastEvent.of(transaction));
         advancePosition(
                 partitionId, digest, entry.logIndex(), before.nextSequence() + transaction.size());
@@ -308,17 +310,24 @@ final class BucketBackupWriter implements AutoCloseable {
     /** Appends a GONE frame for the partition's expired events up to {@code endSequence}. */
     void addGone(int partitionId, long endSequence, List<LostEntries.Versions> lastVersions)
             throws IOException {
+        addHole(FrameKind.GONE, partitionId, endSequence, lastVersions);
+    }
+
+    /** Appends a LOST frame for the partition's lost events up to {@code endSequence}. */
+    void addLost(int partitionId, long endSequence, List<LostEntries.Versions> versions)
+            throws IOException {
+        addHole(FrameKind.LOST, partitionId, endSequence, versions);
+    }
+
+    private void addHole(
+            FrameKind kind, int partitionId, long endSequence, List<LostEntries.Versions> versions)
+            throws IOException {
         Position before = positionOf(partitionId);
         int maxVersions = (int) (store.segmentSizeBytes() / BYTES_PER_VERSION);
-        if (lastVersions.size() > maxVersions) { // split; each version took at least one sequence
-            addGone(
-                    partitionId,
-                    before.nextSequence() + maxVersions,
-                    lastVersions.subList(0, maxVersions));
-            addGone(
-                    partitionId,
-                    endSequence,
-                    lastVersions.subList(maxVersions, lastVersions.size()));
+        if (versions.size() > maxVersions) { // split; each version took at least one sequence
+            List<LostEntries.Versions> first = versions.subList(0, maxVersions);
+            addHole(kind, partitionId, before.nextSequence() + countOf(first), first);
+            addHole(kind, partitionId, endSequence, versions.subList(maxVersions, versions.size()));
             return;
         }
         long logIndex = before.lastLogIndex() + 1;
@@ -332,18 +341,32 @@ final class BucketBackupWriter implements AutoCloseable {
                         endSequence,
                         before.digest(),
                         /* digest= */ salts.next(),
-                        lastVersions);
+                        versions);
         int length = Math.toIntExact(run.lengthBytes());
         prepareFrame(length);
-        encoder.encodeGone(
-                batch,
-                new FrameStamp(segment, fileOffset, fileOffset, before.nextSequence()),
-                run,
-                length);
+        FrameStamp stamp = new FrameStamp(segment, fileOffset, fileOffset, before.nextSequence());
+        if (kind == FrameKind.GONE) {
+            encoder.encodeGone(batch, stamp, run, length);
+        } else {
+            recordLossInHeader(run);
+            encoder.encodeLost(batch, stamp, run, length);
+        }
         advancePosition(partitionId, run.digest(), logIndex, endSequence);
         fileOffset += length;
-        eventCount += 1 + lastVersions.size(); // the number of index entries
-        hasGoneFrames = true;
+        eventCount += 1 + countOf(versions); // the number of index entries
+        hasHoles = true;
+    }
+
+    private static int countOf(List<LostEntries.Versions> versions) {
+        return versions.stream().mapToInt(LostEntries.Versions::count).sum();
+    }
+
+    /** A repair relies on the header to find LOST frames, and to bound the loss of such a frame. */
+    private void recordLossInHeader(LostEntries lost) throws IOException {
+        write();
+        DeviceFile open = Objects.requireNonNull(file);
+        SegmentHeader header = SegmentHeader.read(open, segment);
+        open.write(header.withLossAcceptedAt(createdAtNanos, lost.numbers()).encode(), 0);
     }
 
     /** Reserves space for a frame in the batch, rolling to a new segment if necessary. */
@@ -359,8 +382,17 @@ final class BucketBackupWriter implements AutoCloseable {
         ensureBatchCapacity(lengthBytes);
     }
 
+    /** Applies a tombstone without the events before it, which may include trims. */
+    void addLaterTombstone(int partitionId, Event tombstone) throws IOException {
+        if (hasTooManyTombstones()) {
+            prepareFrame(0);
+        }
+        recordTombstone(partitionId, tombstone, /* coversTrimmed= */ true);
+    }
+
     /** Records the transaction if it is a tombstone, since earlier segments may hold its events. */
-    void recordTombstone(int partitionId, Event first) {
+    private void recordTombstone(int partitionId, Event first, boolean coversTrimmed)
+            throws IOException {
         if (Erasure.isOrder(partitionId, first.partitionKey(), first.event())) {
             Erasure tombstone =
                     Erasure.parse(
@@ -370,6 +402,9 @@ final class BucketBackupWriter implements AutoCloseable {
                             /* timeNanos= */ 0,
                             first.event().payload());
             if (tombstone != null) {
+                if (coversTrimmed) {
+                    tombstone = OrderFields.asRequested(tombstone, first.event().payload());
+                }
                 tombstones.add(tombstone);
                 coveredRanges.addAll(
                         tombstone.byStream().isEmpty() ? List.of(tombstone) : tombstone.byStream());
@@ -555,7 +590,7 @@ final class BucketBackupWriter implements AutoCloseable {
                 positions.values());
         fileOffset = SegmentHeader.LENGTH_BYTES + (long) checkpointLength;
         eventCount = 0;
-        hasGoneFrames = false;
+        hasHoles = false;
     }
 
     /** Returns true if the segment must end, so that the tombstones can be applied and freed. */
@@ -632,7 +667,7 @@ final class BucketBackupWriter implements AutoCloseable {
         if (copies.isEmpty() && file == null) {
             open(); // even an empty bucket has a segment
         }
-        if (hasGoneFrames || hasExpiries) {
+        if (hasHoles || hasExpiries) {
             // Only a sealed segment can be packed, and its known end bounds a loss to corruption.
             rollSegment();
         }

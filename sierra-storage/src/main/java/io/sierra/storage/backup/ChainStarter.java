@@ -52,6 +52,7 @@ final class ChainStarter {
             EventBackup.Source source,
             LongSupplier witness,
             boolean takesOver,
+            boolean rereads,
             BackupListener listener)
             throws IOException {
         BackupManifest previous = EventBackup.previous(target);
@@ -69,6 +70,7 @@ final class ChainStarter {
             EventBackup.Cut cut =
                     copier.copyAfter(
                             reusesFiles ? previous : null,
+                            rereads,
                             Objects.requireNonNull(copier.cutAgain()),
                             writer);
             checkpoint.addCheckpoint(store.partitionCount());

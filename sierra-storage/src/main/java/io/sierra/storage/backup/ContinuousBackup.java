@@ -10,6 +10,7 @@ import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -56,6 +57,9 @@ public final class ContinuousBackup {
 
     private boolean mayTakeOver;
     private boolean hasSeenBackups;
+
+    /** True if the next base must not reuse the files of an earlier base. */
+    private boolean rereads;
 
     /** How far the local clock was ahead at the last delta, which must not make folds due. */
     private long clockErrorMillis;
@@ -126,6 +130,11 @@ public final class ContinuousBackup {
                     }
                     startChain(knownBases, store, history, source, listener);
                 }
+            } catch (LostEventsInBackupException e) {
+                listener.warning(String.valueOf(e.getMessage()));
+                damagedBase = newestBaseId();
+                tail = null;
+                rereads = true;
             } catch (DivergedStoreException e) {
                 if (!mayTakeOver) {
                     throw e;
@@ -208,11 +217,10 @@ public final class ContinuousBackup {
         PartitionHeads heads = new PartitionHeads(current.heads);
         EventBackup copier = new EventBackup(store, source, target, listener, clock);
         try (DeltaWriter writer = new DeltaWriter(log, chain.last(), heads, listener)) {
+            EventBackup.Cut first = Objects.requireNonNull(copier.cutAgain());
+            target.requireAfterLoss(source.lossId(), chain.last().baseId());
             EventBackup.Cut cut =
-                    copier.copyAll(
-                            Objects.requireNonNull(copier.cutAgain()),
-                            writer,
-                            /* skipsUnchanged= */ current.isCompared);
+                    copier.copyAll(first, writer, /* skipsUnchanged= */ current.isCompared);
             DeltaHeader previous = chain.last();
             if (writer.bytes() > 0 || !copier.lagging().equals(previous.lagging())) {
                 long millis =
@@ -297,14 +305,18 @@ public final class ContinuousBackup {
                             .requireContinuation(loaded.heads);
                 }
             }
-            maintenance.commit(
-                    locked,
+            Optional<UUID> loss = source.lossId();
+            Backup.Result base =
                     starter.start(
                             store,
                             source,
                             () -> witnessMillis(source),
                             /* takesOver= */ knownBases == null,
-                            listener));
+                            rereads,
+                            listener);
+            maintenance.commit(locked, base);
+            locked.markLoss(loss, base.manifest().id());
+            rereads = false;
         }
     }
 
@@ -345,10 +357,14 @@ public final class ContinuousBackup {
                 throw e;
             }
             listener.notReused(String.valueOf(e.getMessage()));
-            damagedBase = target.baseIds().stream().max(Comparator.naturalOrder()).orElse("");
+            damagedBase = newestBaseId();
             tail = null;
             return false;
         }
+    }
+
+    private String newestBaseId() throws IOException {
+        return target.baseIds().stream().max(Comparator.naturalOrder()).orElse("");
     }
 
     private void noteFailureAt(long millis) {

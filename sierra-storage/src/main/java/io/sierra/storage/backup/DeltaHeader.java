@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -58,6 +59,12 @@ record DeltaHeader(
     }
 
     private static final int FIXED_BYTES = 62;
+
+    /**
+     * Makes the kind lower-case if partitions lag. 0.5.0, which would take such an entry for
+     * complete, then rejects it.
+     */
+    private static final int LAGGING_FLAG = 0x20;
 
     static DeltaHeader fence(long number, long millis, UUID history) {
         return new DeltaHeader(
@@ -116,12 +123,12 @@ record DeltaHeader(
 
     ByteBuffer encode() {
         byte[] names = String.join(",", features).getBytes(StandardCharsets.UTF_8);
-        ByteBuffer marks = DeltaRecords.encodeLagging(lagging, id);
+        ByteBuffer marks = encodeLagging();
         return ByteBuffer.allocate(FIXED_BYTES + Integer.BYTES + names.length + marks.remaining())
                 .putLong(id)
                 .putLong(previousId)
                 .putLong(number)
-                .put(kind.code)
+                .put((byte) (lagging.isEmpty() ? kind.code : kind.code | LAGGING_FLAG))
                 .putLong(millis)
                 .putLong(history.getMostSignificantBits())
                 .putLong(history.getLeastSignificantBits())
@@ -134,20 +141,40 @@ record DeltaHeader(
                 .flip();
     }
 
+    private ByteBuffer encodeLagging() {
+        ByteBuffer out = ByteBuffer.allocate(Integer.BYTES * (1 + lagging.size()));
+        if (!lagging.isEmpty()) {
+            out.putInt(lagging.size());
+            lagging.forEach(out::putInt);
+        }
+        return out.flip();
+    }
+
+    private static Set<Integer> decodeLagging(ByteBuffer in) {
+        Set<Integer> partitionIds = new TreeSet<>();
+        for (int left = in.getInt(); left > 0; left--) {
+            partitionIds.add(in.getInt());
+        }
+        return partitionIds;
+    }
+
     static DeltaHeader decode(ByteBuffer in) throws IOException {
         long id = in.getLong();
+        long previousId = in.getLong();
+        long number = in.getLong();
+        byte code = in.get();
         return new DeltaHeader(
                 id,
-                in.getLong(),
-                in.getLong(),
-                Kind.of(in.get()),
+                previousId,
+                number,
+                Kind.of((byte) (code & ~LAGGING_FLAG)),
                 in.getLong(),
                 new UUID(in.getLong(), in.getLong()),
                 in.getInt(),
                 in.get() != 0,
                 in.getLong(),
                 decodeFeatures(in),
-                DeltaRecords.decodeLagging(in, id));
+                (code & LAGGING_FLAG) == 0 ? Set.of() : decodeLagging(in));
     }
 
     private static Set<String> decodeFeatures(ByteBuffer in) throws IOException {

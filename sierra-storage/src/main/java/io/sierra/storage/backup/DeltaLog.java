@@ -77,7 +77,7 @@ final class DeltaLog {
         objects.delete(partKey(number, id, part));
     }
 
-    private static byte[] withChecksum(String key, ByteBuffer header, ByteBuffer records) {
+    static byte[] withChecksum(String key, ByteBuffer header, ByteBuffer records) {
         ByteBuffer all =
                 ByteBuffer.allocate(header.remaining() + records.remaining() + Integer.BYTES)
                         .put(header)
@@ -169,16 +169,20 @@ final class DeltaLog {
     }
 
     private ByteBuffer readObject(String key) throws IOException {
-        ByteBuffer contents;
         try {
-            contents = ByteBuffer.wrap(objects.read(key));
+            return verified(key, objects.read(key), objects.describe(key));
         } catch (NoSuchFileException _) {
             throw new DamagedTargetException(objects.describe(key) + " is missing");
         }
+    }
+
+    /** Returns an object without its checksum. */
+    static ByteBuffer verified(String key, byte[] object, String description)
+            throws DamagedTargetException {
+        ByteBuffer contents = ByteBuffer.wrap(object);
         int end = contents.limit() - Integer.BYTES;
         if (end < 0 || contents.getInt(end) != checksum(key, contents.array())) {
-            throw new DamagedTargetException(
-                    objects.describe(key) + " is corrupt: checksum mismatch");
+            throw new DamagedTargetException(description + " is corrupt: checksum mismatch");
         }
         return contents.limit(end);
     }

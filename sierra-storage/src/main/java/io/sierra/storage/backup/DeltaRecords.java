@@ -12,8 +12,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
@@ -23,6 +21,7 @@ final class DeltaRecords implements BackupSink {
     private static final byte GONE = 2;
     private static final byte LATER_TOMBSTONE = 3;
     private static final byte LAST_EVENT = 4;
+    private static final byte LOST = 5;
 
     /** Upper bound for the fixed fields of a record, or of a stream version in a record. */
     private static final int FIXED_BYTES = 32;
@@ -93,38 +92,19 @@ final class DeltaRecords implements BackupSink {
     }
 
     @Override
+    public void addLost(int partitionId, long endSequence, List<LostEntries.Versions> versions) {
+        begin(LOST, partitionId, endSequence, (long) FIXED_BYTES * versions.size());
+        out.putInt(versions.size());
+        for (LostEntries.Versions lost : versions) {
+            out.putLong(lost.keyHigh()).putLong(lost.keyLow()).putLong(lost.firstVersion());
+            out.putInt(lost.count());
+        }
+    }
+
+    @Override
     public void recordLastEvent(int partitionId, LastEvent last) {
         begin(LAST_EVENT, partitionId, last.sequence(), /* maxBytes= */ 0);
         putUuid(last.id().toUuid());
-    }
-
-    /**
-     * Marks lagging partitions with last events at a sequence that no partition reaches, which
-     * 0.5.0 ignores. A mark is valid only in its entry, because 0.5.0 copies it to checkpoints.
-     */
-    static ByteBuffer encodeLagging(Set<Integer> partitionIds, long entryId) {
-        DeltaRecords marks = new DeltaRecords();
-        partitionIds.forEach(id ->
-                marks.recordLastEvent(id, new LastEvent(Long.MAX_VALUE, new EventId(entryId, 0))));
-        return marks.drain();
-    }
-
-    /** Consumes the marks at the start of an entry's records. */
-    static Set<Integer> decodeLagging(ByteBuffer in, long entryId) {
-        Set<Integer> partitionIds = new TreeSet<>();
-        while (in.hasRemaining()) {
-            ByteBuffer mark = in.duplicate();
-            byte type = mark.get();
-            int partitionId = mark.getChar();
-            if (type != LAST_EVENT
-                    || mark.getLong() != Long.MAX_VALUE
-                    || mark.getLong() != entryId) {
-                break;
-            }
-            partitionIds.add(partitionId);
-            in.position(mark.position() + Long.BYTES);
-        }
-        return partitionIds;
     }
 
     private void putUuid(UUID id) {
@@ -140,7 +120,8 @@ final class DeltaRecords implements BackupSink {
             switch (type) {
                 case TRANSACTION, LATER_TOMBSTONE ->
                         replayEvents(in, type, partitionId, sequence, sink);
-                case GONE -> sink.addGone(partitionId, sequence, versions(in));
+                case GONE -> sink.addGone(partitionId, sequence, versions(in, type));
+                case LOST -> sink.addLost(partitionId, sequence, versions(in, type));
                 case LAST_EVENT ->
                         sink.recordLastEvent(
                                 partitionId,
@@ -189,12 +170,15 @@ final class DeltaRecords implements BackupSink {
         }
     }
 
-    private static List<LostEntries.Versions> versions(ByteBuffer in) {
+    private static List<LostEntries.Versions> versions(ByteBuffer in, byte type) {
         List<LostEntries.Versions> versions = new ArrayList<>();
         for (int left = in.getInt(); left > 0; left--) {
             versions.add(
                     new LostEntries.Versions(
-                            in.getLong(), in.getLong(), in.getLong(), /* count= */ 1));
+                            in.getLong(),
+                            in.getLong(),
+                            in.getLong(),
+                            type == LOST ? in.getInt() : 1));
         }
         return versions;
     }

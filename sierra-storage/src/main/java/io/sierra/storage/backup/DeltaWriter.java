@@ -62,8 +62,23 @@ final class DeltaWriter implements BackupSink.Appender, Closeable {
     }
 
     @Override
-    public void recordTombstone(int partitionId, EventBackup.Event tombstone) {
+    public void addLost(int partitionId, long endSequence, List<LostEntries.Versions> versions)
+            throws IOException {
+        heads.addLost(partitionId, endSequence, versions);
+        records.addLost(partitionId, endSequence, versions);
+        flushAbove(PART_BYTES);
+    }
+
+    @Override
+    public void recordTombstone(int partitionId, EventBackup.Event tombstone) throws IOException {
+        heads.recordTombstone(partitionId, tombstone);
         records.recordTombstone(partitionId, tombstone);
+        flushAbove(PART_BYTES);
+    }
+
+    @Override
+    public long erasuresEndOf(int partitionId) {
+        return heads.erasuresEndOf(partitionId);
     }
 
     void addCheckpoint(int partitionCount) throws IOException {

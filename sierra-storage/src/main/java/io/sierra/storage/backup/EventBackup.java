@@ -15,6 +15,7 @@ import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.segment.LostEntries;
+import io.sierra.storage.segment.LostRange;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -64,6 +65,9 @@ public final class EventBackup {
     private long cutMillis;
     private boolean skipsUnreadable = true;
 
+    /** Keeps the erasures of lagging partitions for a backup without deltas. */
+    private BackupSink laterErasures = BackupSink.DISCARD;
+
     /** The partitions that could not be read up to the cut, with the reasons. */
     private final Map<Integer, String> lagging = new TreeMap<>();
 
@@ -108,6 +112,21 @@ public final class EventBackup {
         default @Nullable ExpiredRange gone(int partitionId, long first, long end)
                 throws IOException {
             return null;
+        }
+
+        /** Returns the accepted loss that includes a sequence, or null if the source knows none. */
+        @Internal
+        default @Nullable LostRange lost(int partitionId, long sequence) throws IOException {
+            return null;
+        }
+
+        /**
+         * Identifies the last accepted loss whose stream versions may be reused, as of the last
+         * cut.
+         */
+        @Internal
+        default Optional<UUID> lossId() {
+            return Optional.empty();
         }
 
         /** Passes a partition's tombstones from sequence {@code first} on, in any order. */
@@ -226,21 +245,34 @@ public final class EventBackup {
                             + " holds a continuous backup: run the backup again with 'sierradb"
                             + " backup --address'");
         }
-        Instant start = clock.instant();
         BackupManifest previous = previous(target);
         MetaFile layout = inLayoutOf(previous, store, store.storeId());
         EventBackup copier = new EventBackup(layout, source, target, listener, clock);
         copier.skipsUnreadable = skipsUnreadable;
-        try (BackupWriter writer = new BackupWriter(target, layout, clock.millis(), listener)) {
-            Cut cut = copier.copyAfter(previous, first, writer);
+        try {
+            return copier.writeBackup(previous, /* rereads= */ false, first);
+        } catch (LostEventsInBackupException e) {
+            listener.warning(String.valueOf(e.getMessage()));
+            copier.lagging.clear();
+            return copier.writeBackup(previous, /* rereads= */ true, first);
+        }
+    }
+
+    private Backup.Result writeBackup(@Nullable BackupManifest previous, boolean rereads, Cut first)
+            throws IOException {
+        Instant start = clock.instant();
+        Optional<UUID> loss = source.lossId();
+        DeltaRecords erasures = new DeltaRecords();
+        laterErasures = erasures;
+        try (BackupWriter writer = new BackupWriter(target, store, clock.millis(), listener)) {
+            Cut cut = copyAfter(previous, rereads, first, writer);
+            String id = target.nextId(start);
             Backup.Result result =
-                    writer.finish(
-                            target.nextId(start),
-                            copier.requiredSettings(),
-                            clock,
-                            cut.isOfOneInstant());
-            target.markLagging(result.manifest().id(), copier.lagging());
+                    writer.finish(id, requiredSettings(), clock, cut.isOfOneInstant(), lagging());
+            target.markLagging(id, lagging());
+            LaggingErasureFile.write(target.device(), id, erasures);
             target.write(result.manifest());
+            target.markLoss(loss, id);
             return result;
         }
     }
@@ -259,10 +291,16 @@ public final class EventBackup {
 
     /**
      * Opens the writer's buckets with the intact files of a backup, and copies all other events.
+     *
+     * @param rereads true to reuse no file
      */
-    Cut copyAfter(@Nullable BackupManifest previous, Cut first, BackupWriter writer)
+    Cut copyAfter(
+            @Nullable BackupManifest previous, boolean rereads, Cut first, BackupWriter writer)
             throws IOException {
         if (previous != null) {
+            if (!rereads) {
+                target.requireAfterLoss(source.lossId(), previous.id());
+            }
             requiredFeatures.addAll(previous.store().features());
             for (PartitionEnd end : previous.partitions()) {
                 requireNotShorter(
@@ -271,7 +309,7 @@ public final class EventBackup {
         }
         for (int id = 0; id < store.bucketCount(); id++) {
             List<SegmentCopy> earlier = previous == null ? List.of() : previous.segmentsOf(id);
-            if (previous == null || isReusable(previous, id)) {
+            if (previous == null || (!rereads && isReusable(previous, id))) {
                 var _ = writer.addBucket(earlier);
             } else {
                 writer.addBucket(List.of()).salvageLastEvents(earlier);
@@ -334,6 +372,11 @@ public final class EventBackup {
             Cut later = overtaken.isEmpty() || cuts == MAX_CUTS ? null : cutAgain();
             if (later == null) {
                 Cut last = catchUp(cut, overtaken, sink);
+                for (int id : lagging.keySet()) {
+                    if (cut.ends().get(id) >= 0) {
+                        recordLaterErasures(id, sink);
+                    }
+                }
                 lagging.forEach((id, reason) ->
                         listener.incomplete(
                                 "partition %d lags: its events from sequence %d on are not backed up: %s"
@@ -342,6 +385,24 @@ public final class EventBackup {
             }
 
             cut = later;
+        }
+    }
+
+    /** Records the erasures that follow the unreadable event of a lagging partition. */
+    private void recordLaterErasures(int partitionId, BackupSink.Appender sink) throws IOException {
+        try {
+            source.readOrders(
+                    partitionId,
+                    sink.erasuresEndOf(partitionId),
+                    tombstone -> {
+                        if (!Erasure.isOrderToExpire(tombstone.event())) {
+                            requiredFeatures.add(Features.ERASURES);
+                            sink.recordTombstone(partitionId, tombstone);
+                            laterErasures.recordTombstone(partitionId, tombstone);
+                        }
+                    });
+        } catch (UnreadablePartitionException _) {
+            // The erasures follow when the partition catches up.
         }
     }
 
@@ -599,6 +660,13 @@ public final class EventBackup {
             sink.addGone(partitionId, endSequence, lastVersions);
             requiredFeatures.add(Features.EXPIRED);
             awaitsTombstone = true;
+        }
+
+        @Override
+        public void onLost(long endSequence, List<LostEntries.Versions> versions)
+                throws IOException {
+            flush();
+            sink.addLost(partitionId, endSequence, versions);
         }
 
         private void recordFeaturesOf(Event event) {

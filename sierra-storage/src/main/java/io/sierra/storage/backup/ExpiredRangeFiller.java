@@ -3,15 +3,16 @@ package io.sierra.storage.backup;
 import io.sierra.storage.backup.internal.UnreadablePartitionException;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.segment.LostEntries;
+import io.sierra.storage.segment.LostRange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards a partition's events to a listener and reports the expired ranges between them. Events
- * are buffered so that one query covers all their gaps. The query must follow the read, because
- * more events may expire at any time.
+ * Forwards a partition's events to a listener and reports the expired and lost ranges between them.
+ * Events are buffered so that one query covers all their gaps. The query must follow the read,
+ * because more events may expire at any time.
  */
 final class ExpiredRangeFiller implements EventBackup.Receiver {
     private static final int MAX_BUFFERED_EVENTS = 1_000;
@@ -23,6 +24,9 @@ final class ExpiredRangeFiller implements EventBackup.Receiver {
 
         /** Reports a gap up to {@code endSequence} (exclusive), with the last versions in it. */
         void onGone(long endSequence, List<LostEntries.Versions> lastVersions) throws IOException;
+
+        /** Reports an accepted loss up to {@code endSequence} (exclusive). */
+        void onLost(long endSequence, List<LostEntries.Versions> versions) throws IOException;
     }
 
     private final EventBackup.Source source;
@@ -85,16 +89,32 @@ final class ExpiredRangeFiller implements EventBackup.Receiver {
                 if (range == null || range.endSequence() <= next) {
                     throw missing(next);
                 }
-                if (range.lostSequence() != ExpiredRange.NONE) {
-                    throw missing(range.lostSequence());
-                }
                 lastRange = range;
                 versionIndex = 0;
             }
-            long end = Math.min(gapEnd, range.endSequence());
-            listener.onGone(end, versionsBefore(end, range.lastVersions()));
-            next = end;
+            long lost = range.lostSequence();
+            if (lost == next) {
+                forwardLoss(gapEnd);
+            } else {
+                long end = Math.min(gapEnd, lost == ExpiredRange.NONE ? range.endSequence() : lost);
+                listener.onGone(end, versionsBefore(end, range.lastVersions()));
+                next = end;
+            }
         }
+    }
+
+    private void forwardLoss(long gapEnd) throws IOException {
+        LostRange loss = source.lost(partitionId, next);
+        if (loss == null) {
+            throw missing(next);
+        }
+        if (loss.firstSequence() < next) {
+            throw new LostEventsInBackupException();
+        }
+        long end = Math.min(gapEnd, loss.endSequence());
+        listener.onLost(end, loss.versions());
+        next = end;
+        lastRange = null; // a range names only its first loss
     }
 
     /** Returns the gap's last versions, except for events that were read before they expired. */
@@ -119,8 +139,8 @@ final class ExpiredRangeFiller implements EventBackup.Receiver {
 
     private IOException missing(long sequence) {
         return new UnreadablePartitionException(
-                "partition %d lacks event %d: a store with an accepted data loss can only"
+                "partition %d lacks event %d: after an accepted data loss, upgrade all nodes"
                                 .formatted(partitionId, sequence)
-                        + " be backed up from its files, with --dir");
+                        + " to 0.6.0 or later, or back up the files with --dir");
     }
 }

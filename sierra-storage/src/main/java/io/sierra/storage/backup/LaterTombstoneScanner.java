@@ -220,6 +220,14 @@ final class LaterTombstoneScanner {
                     scanEvent(partitionId, event, scanned);
                 }
             }
+
+            @Override
+            public void recordTombstone(int partitionId, EventBackup.Event tombstone)
+                    throws IOException {
+                if (!Erasure.isOrderToExpire(tombstone.event())) {
+                    scanEvent(partitionId, tombstone, scanned);
+                }
+            }
         };
     }
 

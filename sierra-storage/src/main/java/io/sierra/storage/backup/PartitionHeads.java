@@ -1,5 +1,6 @@
 package io.sierra.storage.backup;
 
+import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.segment.LostEntries;
 import java.util.HashMap;
 import java.util.List;
@@ -9,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 /** The end and the last event of each partition in a continuous backup. */
 final class PartitionHeads implements BackupSink.Appender {
     private final Map<Integer, Long> ends = new HashMap<>();
+    private final Map<Integer, Long> erasureEnds = new HashMap<>();
     private final Map<Integer, LastEvent> lastEvents = new HashMap<>();
 
     PartitionHeads(BackupManifest base) {
@@ -17,6 +19,7 @@ final class PartitionHeads implements BackupSink.Appender {
 
     PartitionHeads(PartitionHeads other) {
         ends.putAll(other.ends);
+        erasureEnds.putAll(other.erasureEnds);
         lastEvents.putAll(other.lastEvents);
     }
 
@@ -44,6 +47,23 @@ final class PartitionHeads implements BackupSink.Appender {
     public void addGone(
             int partitionId, long endSequence, List<LostEntries.Versions> lastVersions) {
         ends.put(partitionId, endSequence);
+    }
+
+    @Override
+    public void addLost(int partitionId, long endSequence, List<LostEntries.Versions> versions) {
+        ends.put(partitionId, endSequence);
+    }
+
+    @Override
+    public void recordTombstone(int partitionId, EventBackup.Event tombstone) {
+        if (!Erasure.isOrderToExpire(tombstone.event())) {
+            erasureEnds.merge(partitionId, tombstone.sequence() + 1, Math::max);
+        }
+    }
+
+    @Override
+    public long erasuresEndOf(int partitionId) {
+        return Math.max(endOf(partitionId), erasureEnds.getOrDefault(partitionId, 0L));
     }
 
     @Override

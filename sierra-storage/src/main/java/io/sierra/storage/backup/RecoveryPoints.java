@@ -222,7 +222,8 @@ public final class RecoveryPoints {
                                 base.id(),
                                 base.store(),
                                 () -> Instant.parse(base.finishedAt()),
-                                base.isOfOneInstant())
+                                base.isOfOneInstant(),
+                                laggingIn(base))
                         .manifest();
             }
             Optional<DeltaHeader> first = entryOf(base.id());
@@ -282,11 +283,15 @@ public final class RecoveryPoints {
     void scanUnfolded(String id, List<String> ids, BackupSink sink, Consumer<String> problems)
             throws IOException {
         if (!BackupId.isBase(id)) {
+            LaggingErasureFile.replay(target.device(), id, sink, problems);
             return;
         }
         Optional<Long> next = nextBase(id, ids);
+        // A base lacks the tombstones after the end of a lagging partition.
         if (next.isEmpty()
-                || log.headerIfIntact(next.get()).filter(DeltaHeader::continuesChain).isEmpty()) {
+                || log.headerIfIntact(next.get())
+                        .filter(entry -> entry.continuesChain() && entry.lagging().isEmpty())
+                        .isEmpty()) {
             scanChain(id, next.orElse(Long.MAX_VALUE), sink, problems);
         }
     }

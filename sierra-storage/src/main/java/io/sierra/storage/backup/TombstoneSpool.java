@@ -268,21 +268,12 @@ final class TombstoneSpool implements Closeable {
         boolean isPrefix = erasure.expiry() instanceof Expiry.Prefix;
         PartitionKey key = isPrefix ? Erasure.keyOf(partitionId) : Erasure.keyIn(payload);
         long from = erasure.expiry() == null ? OrderFields.fromVersionIn(payload) : -1;
-        if (0 <= from && from < erasure.firstVersion()) {
-            erasure =
-                    new Erasure(
-                            partitionId,
-                            0,
-                            0,
-                            0,
-                            erasure.streamId(),
-                            from,
-                            erasure.lastVersion(),
-                            /* firstSequence= */ 0,
-                            erasure.lastSequence());
-        }
         return new Tombstone(
-                sequence, erasure, key, TrimTombstoneMetadata.parse(payload), from >= 0);
+                sequence,
+                OrderFields.asRequested(erasure, payload),
+                key,
+                TrimTombstoneMetadata.parse(payload),
+                from >= 0);
     }
 
     @Override

@@ -81,6 +81,24 @@ public final class OrderFields {
                 : fields.number(FIRST_VERSION) == 0 ? 0 : -1;
     }
 
+    /** Extends an erasure to the trimmed events that its payload requested. */
+    @Internal
+    public static Erasure asRequested(Erasure erasure, byte[] payload) throws IOException {
+        long from = erasure.expiry() == null ? fromVersionIn(payload) : -1;
+        return from < 0 || from >= erasure.firstVersion()
+                ? erasure
+                : new Erasure(
+                        erasure.partitionId(),
+                        erasure.number(),
+                        erasure.segmentNumber(),
+                        erasure.timeNanos(),
+                        erasure.streamId(),
+                        from,
+                        erasure.lastVersion(),
+                        /* firstSequence= */ 0,
+                        erasure.lastSequence());
+    }
+
     private static byte[] write(
             Erasure tombstone,
             PartitionKey key,

@@ -20,6 +20,7 @@ import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.LostEntries;
+import io.sierra.storage.segment.LostRange;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
@@ -351,6 +352,20 @@ public final class BucketReader {
         try (FrameCursor cursor = cursor()) {
             return ExpiredRange.read(
                     index, cursor, partitionId, isOffline(partitionId), first, end);
+        }
+    }
+
+    @Nullable LostRange lostRange(int partitionId, long sequence) throws IOException {
+        FoundEvent found = new FoundEvent();
+        if (index.lastSequenceUpTo(partitionId, sequence, found) < 0) {
+            return null;
+        }
+        try (FrameCursor cursor = cursor()) {
+            FrameReader frame = cursor.moveToUnlessGone(found.location());
+            return frame != null && frame.kind() == FrameKind.LOST && sequence < frame.endSequence()
+                    ? new LostRange(
+                            frame.firstSequence(), frame.endSequence(), frame.lostVersions())
+                    : null;
         }
     }
 

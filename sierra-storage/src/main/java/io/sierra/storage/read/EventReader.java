@@ -10,6 +10,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.read.internal.PartitionScan;
+import io.sierra.storage.segment.LostRange;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.stream.IntStream;
@@ -230,6 +231,12 @@ public interface EventReader {
                 getClass().getName()
                         + " does not implement expiredRange(), so it cannot report expired events:"
                         + " use the reader of a store or node");
+    }
+
+    /** Returns the accepted loss that includes a committed sequence, or null if none is known. */
+    @Internal
+    default @Nullable LostRange lostRange(int partitionId, long sequence) throws IOException {
+        return null;
     }
 
     /**

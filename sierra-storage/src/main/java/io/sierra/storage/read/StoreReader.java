@@ -15,10 +15,12 @@ import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.read.internal.CacheFill;
 import io.sierra.storage.read.internal.ReadCache;
 import io.sierra.storage.read.internal.TombstoneIndex;
+import io.sierra.storage.segment.LostRange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
@@ -448,6 +450,18 @@ public final class StoreReader implements EventReader {
                 () ->
                         buckets.of(partitionId)
                                 .expiredRange(partitionId, firstSequence, endSequence));
+    }
+
+    @Internal
+    @Override
+    public @Nullable LostRange lostRange(int partitionId, long sequence) throws IOException {
+        return readUnlessOffline(
+                        partitionId,
+                        sequence + 1,
+                        () ->
+                                Optional.ofNullable(
+                                        buckets.of(partitionId).lostRange(partitionId, sequence)))
+                .orElse(null);
     }
 
     @Override

@@ -7,8 +7,11 @@ import io.sierra.server.config.SettingsException;
 import io.sierra.server.text.internal.ControlCharacters;
 import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.TargetLocation;
+import io.sierra.storage.backup.internal.LossId;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.repair.MetaPatcher;
 import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.repair.RepairPlanner;
@@ -118,6 +121,11 @@ final class RepairCommand extends StoreCommand {
             }
             lines.forEach(out()::println);
             out().flush();
+            if (plan.mayReuseVersions()) {
+                try (Device device = FileDevice.open(directory)) {
+                    LossId.create(device);
+                }
+            }
             ReadProgress progress = newProgress(RepairRun.plannedBytes(store, plan));
             String savedFilesDirectory = RepairRun.carryOut(store, plan, Instant.now(), progress);
             progress.end();

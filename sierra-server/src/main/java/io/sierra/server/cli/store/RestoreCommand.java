@@ -224,7 +224,7 @@ final class RestoreCommand extends StoreCommand {
                 if (!skipLaterDeletions) {
                     for (int id : points.laggingInNewest()) {
                         progress.incomplete(
-                                "later erasures in partition %d are unknown, because the newest backup could not read that partition: repeat those erasures"
+                                "later erasures in partition %d may be missing, because the newest backup could not read all of that partition: repeat those erasures"
                                         .formatted(id));
                     }
                 }

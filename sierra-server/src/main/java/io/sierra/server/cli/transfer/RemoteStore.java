@@ -15,6 +15,8 @@ import io.sierra.storage.backup.internal.UnreadablePartitionException;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.segment.LostEntries;
+import io.sierra.storage.segment.LostRange;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
@@ -55,6 +57,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
     private final Cut cut;
     private final UUID history;
     private ScanPacer pacer;
+    private @Nullable UUID lossId;
     private boolean wasLastCutOfOneInstant;
     private boolean skipsUnavailable = true;
 
@@ -110,6 +113,9 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
                 if (reply.entries().containsKey("time")) {
                     serverOffsetMillis = reply.number("time") - steadyMillis();
                 }
+                if (reply.entries().containsKey("loss")) {
+                    lossId = uuid(reply, "loss");
+                }
                 waitingSinceNanos = read(reply).ends().contains(-1L) ? since : null;
                 if (waitingSinceNanos == null || System.nanoTime() - since > TIMEOUT.toNanos()) {
                     return reply;
@@ -129,6 +135,12 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
                         instanceof RespValue.Failed error
                 ? Optional.of(error.message())
                 : Optional.empty();
+    }
+
+    @Internal
+    @Override
+    public Optional<UUID> lossId() {
+        return Optional.ofNullable(lossId);
     }
 
     private static long steadyMillis() {
@@ -365,11 +377,32 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
         return new ExpiredRange(range.number("end"), range.number("lost"), versions);
     }
 
+    @Internal
+    @Override
+    public @Nullable LostRange lost(int partitionId, long sequence) throws IOException {
+        if (!(callOnPartition("ECUT", "LOST", partitionId, sequence)
+                instanceof RespValue.Dictionary loss)) {
+            return null;
+        }
+        List<LostEntries.Versions> versions = new ArrayList<>();
+        for (var fields = elements(loss, "versions").iterator(); fields.hasNext(); ) {
+            UUID key = UUID.fromString(fields.next().toString());
+            versions.add(
+                    new LostEntries.Versions(
+                            key.getMostSignificantBits(),
+                            key.getLeastSignificantBits(),
+                            fields.next().asNumber(),
+                            Math.toIntExact(fields.next().asNumber())));
+        }
+        return new LostRange(loss.number("start"), loss.number("end"), versions);
+    }
+
     @Override
     public void readOrders(int partitionId, long first, EventBackup.Receiver receiver)
             throws IOException {
         String from = "+";
-        while (true) {
+        // Small pages first, because the tombstones before the wanted ones may be unreadable.
+        for (int count = 1; ; count = Math.min(2 * count, PAGE_EVENTS)) {
             Object[] command = {
                 "ESCAN",
                 Erasure.STREAM.toString(),
@@ -378,7 +411,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
                 "PARTITION_KEY",
                 Erasure.keyOf(partitionId).toString(),
                 "COUNT",
-                "" + PAGE_EVENTS
+                "" + count
             };
             List<RespValue> events = elements(callOnPartition(command).asDictionary(), "events");
             if (events.isEmpty()) {

@@ -12,25 +12,29 @@ import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.Features;
 import io.sierra.storage.backup.LastBackup;
 import io.sierra.storage.backup.internal.HistoryId;
+import io.sierra.storage.backup.internal.LossId;
 import io.sierra.storage.bucket.internal.EventClock;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.segment.LostEntries;
+import io.sierra.storage.segment.LostRange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
 /**
  * Supports backups. {@code ECUT} returns a consistent snapshot of all partitions' watermarks,
- * {@code ECUT GONE} lists the expired events in a range, {@code ECUT FRACTIONS} lists the fractions
- * of a millisecond that other replies omit from event times, and {@code ECUT DONE} records a
- * completed backup.
+ * {@code ECUT GONE} lists the expired events in a range, {@code ECUT LOST} describes an accepted
+ * data loss, {@code ECUT FRACTIONS} lists the fractions of a millisecond that other replies omit
+ * from event times, and {@code ECUT DONE} records a completed backup.
  */
 public final class CutCommand extends ImmediateCommand {
     private static final String NO_PERMISSION =
@@ -45,27 +49,27 @@ public final class CutCommand extends ImmediateCommand {
         boolean isDone = (request.count() == 2 || request.count() == 3) && request.is(1, "DONE");
         boolean listsExpired = request.count() == 5 && request.is(1, "GONE");
         boolean listsFractions = request.count() == 5 && request.is(1, "FRACTIONS");
+        boolean describesLoss = request.count() == 4 && request.is(1, "LOST");
         boolean skipsUnavailable = request.count() == 2 && request.is(1, "AVAILABLE");
         if (request.count() > 1
                 && !isDone
                 && !skipsUnavailable
                 && !listsExpired
+                && !describesLoss
                 && !listsFractions) {
             throw new RefusedException(
                     "ERR syntax error, expected ECUT [AVAILABLE|DONE], or ECUT GONE|FRACTIONS"
-                            + " <partition> <start> <end>");
+                            + " <partition> <start> <end>, or ECUT LOST <partition> <sequence>");
         }
         if (limits != null && !limits.seesWholeStore()) {
             throw new RefusedException(NO_PERMISSION);
         }
-        if (listsExpired || listsFractions) {
-            int partitionId =
-                    (int)
-                            number(
-                                    request,
-                                    2,
-                                    "partition",
-                                    client.node().partitioning().partitionCount() - 1);
+        if (describesLoss) {
+            int partitionId = partitionIn(request, client);
+            long sequence = number(request, 3, "sequence", Long.MAX_VALUE);
+            client.async().beginBlocking(() -> findLoss(client, partitionId, sequence));
+        } else if (listsExpired || listsFractions) {
+            int partitionId = partitionIn(request, client);
             long first = number(request, 3, "start", Long.MAX_VALUE);
             long end = number(request, 4, "end", Long.MAX_VALUE);
             client.async()
@@ -82,6 +86,11 @@ public final class CutCommand extends ImmediateCommand {
                                     ? recordBackup(client, ageMillis)
                                     : takeSnapshot(client, skipsUnavailable));
         }
+    }
+
+    private static int partitionIn(Arguments request, Client client) {
+        return (int)
+                number(request, 2, "partition", client.node().partitioning().partitionCount() - 1);
     }
 
     private static long number(Arguments request, int index, String name, long max) {
@@ -107,6 +116,42 @@ public final class CutCommand extends ImmediateCommand {
         } catch (IOException | RuntimeException e) {
             String problem = "TRYAGAIN " + e.getMessage();
             return () -> client.connection().replyError(problem);
+        }
+    }
+
+    private static Runnable findLoss(Client client, int partitionId, long sequence) {
+        if (client.node().failureOf(partitionId) instanceof Failure.PartitionUnreachable unknown) {
+            return () -> {
+                throw new RefusedException(unknown);
+            };
+        }
+        try {
+            EventReader reader = client.node().reader();
+            LostRange loss =
+                    sequence < reader.watermark(partitionId)
+                            ? reader.lostRange(partitionId, sequence)
+                            : null;
+            return loss == null
+                    ? () -> client.reply().nullValue()
+                    : () -> writeLoss(loss, client.reply());
+        } catch (IOException | RuntimeException e) {
+            String problem = "TRYAGAIN " + e.getMessage();
+            return () -> client.connection().replyError(problem);
+        }
+    }
+
+    private static void writeLoss(LostRange loss, RespWriter out) {
+        out.mapHeader(3);
+        out.bulk("start");
+        out.integer(loss.firstSequence());
+        out.bulk("end");
+        out.integer(loss.endSequence());
+        out.bulk("versions");
+        out.arrayHeader(3 * loss.versions().size());
+        for (LostEntries.Versions lost : loss.versions()) {
+            out.bulk(new UUID(lost.keyHigh(), lost.keyLow()).toString());
+            out.integer(lost.firstVersion());
+            out.integer(lost.count());
         }
     }
 
@@ -175,12 +220,16 @@ public final class CutCommand extends ImmediateCommand {
                     skipsUnavailable
                             ? client.node().snapshotOfAvailable()
                             : client.node().consistentSnapshot();
+            Path directory = Path.of(client.node().status().directory());
+            Map<String, UUID> ids = new TreeMap<>();
             // A restored cluster has a new store id, on which all nodes agree.
-            Optional<UUID> history =
-                    client.node().clusterStatus() == null
-                            ? HistoryId.of(Path.of(client.node().status().directory()))
-                            : Optional.empty();
-            return () -> write(snapshot, history, /* addsTime= */ skipsUnavailable, client);
+            if (client.node().clusterStatus() == null) {
+                HistoryId.of(directory).ifPresent(id -> ids.put("history", id));
+            }
+            if (skipsUnavailable) {
+                LossId.of(directory).ifPresent(id -> ids.put("loss", id));
+            }
+            return () -> write(snapshot, ids, /* addsTime= */ skipsUnavailable, client);
         } catch (IOException | RuntimeException e) {
             String problem = "TRYAGAIN " + e.getMessage();
             return () -> client.connection().replyError(problem);
@@ -207,13 +256,12 @@ public final class CutCommand extends ImmediateCommand {
      * id differently, so that older backup tools fail instead of making an incomplete backup.
      */
     private static void write(
-            ConsistentSnapshot snapshot, Optional<UUID> history, boolean addsTime, Client client) {
+            ConsistentSnapshot snapshot, Map<String, UUID> ids, boolean addsTime, Client client) {
         RespWriter out = client.reply();
         Set<String> features = new TreeSet<>(snapshot.features());
         features.removeAll(Features.UNLISTED);
         features.remove(Features.COMPRESSED); // the backup tool writes plain segments
-        out.mapHeader(
-                (features.isEmpty() ? 5 : 6) + (history.isPresent() ? 1 : 0) + (addsTime ? 1 : 0));
+        out.mapHeader((features.isEmpty() ? 5 : 6) + ids.size() + (addsTime ? 1 : 0));
         out.bulk(features.isEmpty() ? "store_id" : "store");
         out.bulk(snapshot.storeId().toString());
         if (!features.isEmpty()) {
@@ -230,10 +278,10 @@ public final class CutCommand extends ImmediateCommand {
         out.bulk("ends");
         out.arrayHeader(snapshot.ends().size());
         snapshot.ends().forEach(out::integer);
-        if (history.isPresent()) {
-            out.bulk("history");
-            out.bulk(history.get().toString());
-        }
+        ids.forEach((name, id) -> {
+            out.bulk(name);
+            out.bulk(id.toString());
+        });
         if (addsTime) {
             out.bulk("time");
             out.integer(Instant.now().toEpochMilli());

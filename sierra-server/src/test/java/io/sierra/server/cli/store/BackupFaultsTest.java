@@ -425,7 +425,7 @@ final class BackupFaultsTest {
             }
             CommandLineResult earlier = run("restore target --dir copy --to-time " + complete);
             assertThat(earlier.err())
-                    .contains("erasures in partition " + partition + " are unknown");
+                    .contains("erasures in partition " + partition + " may be missing");
             assertThat(earlier.exitCode()).isOne();
             delete("copy");
             CommandLineResult repair = run("repair --from target --dir live");

@@ -1,0 +1,245 @@
+package io.sierra.server.cli.store;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.server.cli.CommandLineResult;
+import io.sierra.server.testing.RealServer;
+import io.sierra.server.testing.RespClient;
+import io.sierra.storage.StoreOptions;
+import io.sierra.testing.IntegrationTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests network backups of a partition with a corrupt event, and after its loss is accepted. */
+@IntegrationTest
+final class CorruptPartitionBackupTest {
+    private static final StoreOptions STORE =
+            StoreOptions.defaults()
+                    .withPartitioning(1, 1)
+                    .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+    private static final String LARGE = "EAPPEND filler E " + "x".repeat(70_000);
+
+    /** Long enough for a repair to list the lost versions in place of the event. */
+    private static final String LOST = "<lost>" + ".".repeat(200);
+
+    @TempDir private Path home;
+    private int copies;
+
+    @ParameterizedTest
+    @CsvSource({"'', --keep=1", "--take-over, ''", "--take-over, --fold-bytes=1"})
+    void acceptedLoss_endsTheLag(String first, String later) throws IOException {
+        call("live", "EAPPEND ada E a0", "EAPPEND bob E b0");
+        backUp(0, first);
+        call(
+                "live",
+                "EAPPEND ada E " + LOST,
+                "EAPPEND bob E " + LOST,
+                "EAPPEND bob E " + LOST,
+                "EAPPEND eve E e0",
+                "EAPPEND joe E " + LOST,
+                "EAPPEND bob E b3",
+                LARGE,
+                LARGE,
+                LARGE);
+        corrupt();
+        assertThat(backUp(1, later).err()).contains("partition 0 lags");
+        run(0, "repair --accept-loss --yes --dir live");
+        call("live", "ETRIM eve KEEP 0", "EAPPEND bob E b4");
+
+        assertThat(backUp(0, later).err()).isEmpty();
+
+        assertThat(run(0, "backup --verify target").out())
+                .doesNotContain(first.isEmpty() ? "INCOMPLETE" : "DAMAGED");
+        assertThat(stateOf(restore(0, ""))).isEqualTo(stateOf("live"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'', true, true",
+        "'', true, false",
+        "'', false, true",
+        "'', false, false",
+        "--take-over, true, true",
+        "--take-over, true, false",
+        "--take-over, false, true",
+        "--take-over, false, false"
+    })
+    void lossOfBackedUpEvents_keepsTheBackupConsistent(
+            String first, boolean isSealed, boolean endsInLoss) throws IOException {
+        call("live", "EAPPEND ada E a0", "EAPPEND ada E " + LOST, "EAPPEND bob E " + LOST);
+        if (!endsInLoss) {
+            call("live", "EAPPEND eve E e0");
+        }
+        String before = selectorOf(backUp(0, first));
+        List<String> then = stateOf("live");
+        call("live", "EAPPEND bob E " + LOST, "EAPPEND bob E b2");
+        if (isSealed) {
+            call("live", LARGE, LARGE, LARGE);
+        }
+        corrupt();
+        run(0, "repair --accept-loss --yes --dir live");
+        call("live", "EAPPEND ada E new"); // reuses a version unless the segment had an index
+
+        CommandLineResult backup = backUp(0, "");
+
+        List<String> restored = stateOf(restore(0, ""));
+        if (isSealed && !endsInLoss) { // the backup can keep its copies of the lost events
+            assertThat(restored.toString()).contains("<lost>", "b2", "new");
+        } else {
+            assertThat(backup.err()).contains("all events are copied again");
+            assertThat(restored).isEqualTo(stateOf("live"));
+        }
+        assertThat(stateOf(restore(0, before))).isEqualTo(then);
+        assertThat(backUp(0, "").err()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', ''", "--take-over, ''", "--take-over, --fold-bytes=1"})
+    void erasureAfterTheCorruptEvent_isApplied(String first, String later) throws IOException {
+        call(
+                "live",
+                "EAPPEND ada E kept",
+                "EAPPEND ada E secret",
+                "EAPPEND ada E secret",
+                "EAPPEND bob E b0");
+        String before = selectorOf(backUp(0, first));
+        call(
+                "live",
+                LARGE,
+                LARGE,
+                "EAPPEND eve E trimmed",
+                "EAPPEND joe E j0",
+                LARGE,
+                LARGE,
+                "EAPPEND bob E " + LOST,
+                LARGE,
+                LARGE,
+                LARGE);
+        corrupt();
+        call("live", "ETRIM eve KEEP 0");
+        backUp(1, later);
+        call("live", "ETRIM ada KEEP 1", "EERASE ada 1 +");
+
+        String point = selectorOf(backUp(1, later));
+
+        assertThat(stateOf(restore(1, "")).toString())
+                .contains("b0", "j0")
+                .doesNotContain("secret");
+        assertThat(stateOf(restore(1, before)).toString())
+                .contains("kept", "b0")
+                .doesNotContain("secret");
+        if (!first.isEmpty() && later.isEmpty()) {
+            assertThat(selectorOf(backUp(1, later)))
+                    .as("an idle store adds no delta")
+                    .isEqualTo(point);
+        }
+    }
+
+    /** 0.5.0 reads manifests up to version 5, and entries with an upper-case kind. */
+    @ParameterizedTest
+    @ValueSource(strings = {"", "--take-over"})
+    void laggingBackup_hasAFormatThatOlderReleasesReject(String option) throws IOException {
+        call("live", "EAPPEND ada E " + LOST, LARGE, LARGE, LARGE);
+        corrupt();
+
+        backUp(1, option);
+
+        assertThat(files("target/manifests", ".json").getLast())
+                .content()
+                .contains("\"format_version\" : 6");
+        if (!option.isEmpty()) {
+            assertThat(Files.readAllBytes(files("target/log", "").getLast())[24])
+                    .isEqualTo((byte) 's');
+        }
+    }
+
+    private static String selectorOf(CommandLineResult backup) {
+        return backup.out()
+                .lines()
+                .toList()
+                .getLast()
+                .replaceFirst("^recovery point ", "--to-time ")
+                .replaceFirst("^backup ", "--backup ")
+                .replaceFirst("Z: .*", "Z");
+    }
+
+    private CommandLineResult run(int exitCode, String line) {
+        CommandLineResult result = CommandLineResult.of(home, line.strip().split(" ", -1));
+        assertThat(result.exitCode()).as("%s: %s", line, result).isEqualTo(exitCode);
+        return result;
+    }
+
+    private CommandLineResult backUp(int exitCode, String option) throws IOException {
+        try (RealServer server = RealServer.with(STORE, home.resolve("live"))) {
+            return run(
+                    exitCode,
+                    "backup target --address 127.0.0.1:%d %s"
+                            .formatted(server.address().getPort(), option));
+        }
+    }
+
+    /** Returns the directory of a restored and verified store. */
+    private String restore(int exitCode, String options) {
+        String copy = "copy" + copies++;
+        assertThat(run(exitCode, "restore target --dir " + copy + " " + options).out())
+                .contains("restored backup");
+        run(0, "verify --dir " + copy);
+        return copy;
+    }
+
+    private List<String> stateOf(String directory) throws IOException {
+        return call(
+                directory,
+                Stream.concat(
+                                Stream.of("EPSEQ 0"),
+                                Stream.of("ada", "bob", "eve", "joe")
+                                        .flatMap(id ->
+                                                Stream.of(
+                                                        "ESVER " + id,
+                                                        "XLEN " + id,
+                                                        "ESCAN " + id + " - +")))
+                        .toArray(String[]::new));
+    }
+
+    private List<String> call(String directory, String... commands) throws IOException {
+        List<String> replies = new ArrayList<>();
+        try (RealServer server = RealServer.with(STORE, home.resolve(directory));
+                RespClient client = new RespClient(server.address())) {
+            for (String command : commands) {
+                String reply;
+                do { // small segments can roll faster than they are indexed
+                    reply = client.call(command.split(" ", -1));
+                } while (reply.startsWith("-MAILBOXFULL"));
+                assertThat(reply).as(command).doesNotStartWith("-");
+                replies.add(reply);
+            }
+        }
+        return replies;
+    }
+
+    private void corrupt() throws IOException {
+        run(0, "reindex --dir live"); // the server may have stopped before it indexed a sealed
+        // segment
+        for (Path file : files("live", "data.evts")) {
+            Files.writeString(
+                    file,
+                    Files.readString(file, ISO_8859_1).replace("<lost>", "<LOST>"),
+                    ISO_8859_1);
+        }
+    }
+
+    private List<Path> files(String directory, String suffix) throws IOException {
+        try (Stream<Path> files = Files.walk(home.resolve(directory))) {
+            return files.filter(file -> file.toString().endsWith(suffix)).sorted().toList();
+        }
+    }
+}

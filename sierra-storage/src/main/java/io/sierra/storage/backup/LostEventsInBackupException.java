@@ -1,0 +1,17 @@
+package io.sierra.storage.backup;
+
+import java.io.IOException;
+
+/**
+ * A backup cannot be continued, because it may hold stream versions that the store has lost. A
+ * restore could not index such a version twice.
+ */
+final class LostEventsInBackupException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    LostEventsInBackupException() {
+        super(
+                "note: the store has accepted a data loss, so all events are copied again; earlier"
+                        + " backups may still have the lost events");
+    }
+}
