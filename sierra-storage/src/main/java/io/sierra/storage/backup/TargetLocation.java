@@ -7,7 +7,9 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.UUID;
 
 /** The directory or bucket of a backup target. */
@@ -44,6 +46,21 @@ public final class TargetLocation implements Closeable {
     /** Opens or creates the target, and locks it. */
     public BackupTarget openOrCreate(UUID storeId) throws IOException {
         return BackupTarget.openOrCreate(device(), storeId);
+    }
+
+    /** Returns true if a backup would create the target. Creates no directory. */
+    public boolean isNew() throws IOException {
+        if (!isBucket && !Files.isDirectory(directory)) {
+            return true;
+        }
+        try (BackupTarget target = new BackupTarget(device())) {
+            return !target.exists();
+        }
+    }
+
+    /** Returns the target's directory, or empty for a bucket. */
+    public Optional<Path> directory() {
+        return isBucket ? Optional.empty() : Optional.of(directory);
     }
 
     /** Returns true if the target has a base, which deltas continue. */

@@ -26,6 +26,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -83,6 +84,11 @@ final class BackupCommand extends StoreCommand {
                     "Check only the length of the files that the backup reuses, instead of reading"
                             + " them. Run --verify regularly if you use this option.")
     private boolean skipChecksums;
+
+    @Option(
+            names = "--no-create",
+            description = "Fail instead of creating TARGET, for example on an empty mount point.")
+    private boolean requiresTarget;
 
     @Option(
             names = "--keep",
@@ -148,9 +154,26 @@ final class BackupCommand extends StoreCommand {
                     return BackupListing.print(backups, verify, out(), err());
                 }
             }
+            requireExpectedTarget(location);
             return address == null
                     ? backUpFiles(location)
                     : backUpEvents(options.at(address), location);
+        }
+    }
+
+    /** Keeps a backup from starting over in the empty mount point of its target. */
+    private void requireExpectedTarget(TargetLocation location) throws IOException {
+        Optional<Path> unmounted = location.directory().flatMap(MountTable.SYSTEM::missingMountOf);
+        if (unmounted.isPresent() && location.isNew()) {
+            throw new CommandFailedException(
+                    "%s is on %s, which /etc/fstab lists but is not mounted: mount the file system, or remove its entry"
+                            .formatted(location, unmounted.get()));
+        }
+        if (requiresTarget && location.isNew()) {
+            throw new CommandFailedException(
+                    location
+                            + " has no backups: mount the target, or omit --no-create to start a"
+                            + " new target");
         }
     }
 

@@ -159,4 +159,23 @@ final class BackupCommandsTest {
         assertThat(run("restore", "target", "--backup", "x", "--dir", "new").err())
                 .contains("does not contain backup x");
     }
+
+    @Test
+    void noCreate_rejectsAnEmptyMountPoint() throws IOException {
+        String[] backup = {"backup", "mount/shop", "--dir", "data", "--no-create"};
+        assertThat(run("backup", "mount/shop", "--dir", "data").exitCode()).isZero();
+        Path mount = home.resolve("mount");
+        Path remote = Files.move(mount, home.resolve("remote"));
+        Files.createDirectory(mount);
+
+        CommandLineResult rejected = run(backup);
+
+        assertThat(rejected.exitCode()).isOne();
+        assertThat(rejected.err()).contains("mount the target");
+        assertThat(mount).isEmptyDirectory();
+        assertThat(run("backup", "mount", "--dir", "data", "--no-create").exitCode()).isOne();
+        Files.delete(mount);
+        Files.move(remote, mount);
+        assertThat(run(backup).exitCode()).isZero();
+    }
 }
