@@ -5,11 +5,13 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.server.groups.PositionStreams;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.erase.OrderFields;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiConsumer;
@@ -30,7 +32,8 @@ final class ErasureImporter {
             ImportBatch.Item item,
             String stream,
             @Nullable UUID key,
-            VersionMapping.Range versions) {}
+            VersionMapping.Range versions,
+            long fromVersion) {}
 
     private final ImportTombstoneIndex tombstones;
     private final List<PendingErasure> erasures = new ArrayList<>();
@@ -68,7 +71,12 @@ final class ErasureImporter {
         VersionMapping.Range versions =
                 new VersionMapping.Range(erasure.firstVersion(), erasure.lastVersion());
         erasures.add(
-                new PendingErasure(new ImportBatch.Item(location, event), stream, key, versions));
+                new PendingErasure(
+                        new ImportBatch.Item(location, event),
+                        stream,
+                        key,
+                        versions,
+                        fromVersionOf(erasure, event.payload())));
     }
 
     /** Registers a line before it is stored or skipped. */
@@ -79,6 +87,14 @@ final class ErasureImporter {
     /** Records the version that a line's event has in the target store. */
     void onStored(EventLine line, long version) {
         versionMapping.record(line, version);
+    }
+
+    private static long fromVersionOf(Erasure erasure, byte[] payload) throws BadLineException {
+        try {
+            return OrderFields.asRequested(erasure, payload).firstVersion();
+        } catch (IOException | NumberFormatException e) {
+            throw new BadLineException("from_version in the payload must be an integer", e);
+        }
     }
 
     private static UUID keyIn(byte[] payload) throws BadLineException {
@@ -112,7 +128,16 @@ final class ErasureImporter {
     private List<List<Object>> commandsOf(PendingErasure pending, ReconnectingClient link)
             throws IOException {
         List<List<Object>> commands = new ArrayList<>();
-        for (VersionMapping.Range range : rangesOf(pending, link)) {
+        List<VersionMapping.Range> ranges = new ArrayList<>(rangesOf(pending, link));
+        ranges.removeIf(range -> range.last() < range.first()); // all events had been trimmed
+        for (VersionMapping.Range trimmed : trimmedRangesOf(pending, link).reversed()) {
+            boolean joins = !ranges.isEmpty() && ranges.getFirst().first() == trimmed.last() + 1;
+            ranges.addFirst(
+                    joins
+                            ? new VersionMapping.Range(trimmed.first(), ranges.removeFirst().last())
+                            : trimmed);
+        }
+        for (VersionMapping.Range range : ranges) {
             List<Object> command =
                     new ArrayList<>(
                             List.of("EERASE", pending.stream(), range.first(), range.last()));
@@ -142,6 +167,26 @@ final class ErasureImporter {
         return last < old.first()
                 ? List.of()
                 : List.of(new VersionMapping.Range(old.first(), last));
+    }
+
+    /**
+     * Finds the requested events that the source had trimmed, and that a restored store may have.
+     */
+    private List<VersionMapping.Range> trimmedRangesOf(
+            PendingErasure pending, ReconnectingClient link) throws IOException {
+        StreamRef stream = new StreamRef(pending.stream(), pending.key());
+        var old = new VersionMapping.Range(pending.fromVersion(), pending.versions().first() - 1);
+        long millis =
+                Objects.requireNonNullElse(
+                        pending.item().event().timestampMillis(), Long.MAX_VALUE);
+        List<VersionMapping.Range> ranges = new ArrayList<>();
+        for (VersionMapping.Range range : versionMapping.of(stream, old)) {
+            long last = lastVersionUntil(millis, stream, range, link);
+            if (last >= range.first()) {
+                ranges.add(new VersionMapping.Range(range.first(), last));
+            }
+        }
+        return ranges;
     }
 
     /** Returns the version before the range's first event that is newer than {@code millis}. */

@@ -79,8 +79,12 @@ record EventLine(
     }
 
     List<Object> scanFrom(long version, int count) {
-        int bytes = Math.max(payload.length, metadata.length) + 1;
-        return StreamRef.of(this).command("ESCAN", version, "+", "COUNT", count, "PREVIEW", bytes);
+        return StreamRef.of(this)
+                .command("ESCAN", version, "+", "COUNT", count, "PREVIEW", previewBytes());
+    }
+
+    int previewBytes() {
+        return Math.max(payload.length, metadata.length) + 1;
     }
 
     /** Returns this event as an export would write it after erasure. */

@@ -115,6 +115,7 @@ final class ImportCommand extends RemoteCommand {
                 try {
                     if (isValid) {
                         importer.run(events);
+                        isValid = !importer.isRejected();
                     } else {
                         log.warn("nothing was imported");
                     }

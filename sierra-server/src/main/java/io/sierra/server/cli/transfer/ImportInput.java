@@ -25,6 +25,11 @@ final class ImportInput implements AutoCloseable {
     private @Nullable TempFile copy;
     private @Nullable InputStream pipe;
 
+    /** True while {@link #copy} has only the part of the pipe that was read so far. */
+    private boolean isRecording;
+
+    private boolean startsWithVersion;
+
     /** Checks, without consuming a pipe, that the input is readable and in a supported format. */
     ImportInput(String argument, ImportOptions options) throws IOException {
         this.options = options;
@@ -42,7 +47,7 @@ final class ImportInput implements AutoCloseable {
     }
 
     boolean isRepeatable() {
-        return modifiedMillis != null || copy != null;
+        return modifiedMillis != null || (copy != null && !isRecording);
     }
 
     /** Copies a pipe to a temporary file, so that the input can be read more than once. */
@@ -51,11 +56,47 @@ final class ImportInput implements AutoCloseable {
             return;
         }
         try (InputStream in = pipe()) {
-            copy = new TempFile();
+            copy = copy == null ? new TempFile() : copy;
+            isRecording = false;
             in.transferTo(copy.output());
         } catch (IOException e) {
             throw TempFile.failure(e);
         }
+    }
+
+    /**
+     * Keeps what is read from a pipe with versions, so that {@link #makeRepeatable} may follow
+     * later.
+     */
+    void recordIfVersioned() throws IOException {
+        if (startsWithVersion) {
+            try {
+                copy = new TempFile();
+            } catch (IOException e) {
+                throw TempFile.failure(e);
+            }
+            isRecording = true;
+        }
+    }
+
+    boolean isRecording() {
+        return isRecording;
+    }
+
+    /** Reads the copy, and extends the copy from the pipe on demand. */
+    private InputStream reading(TempFile file) {
+        return new FilterInputStream(file.input()) {
+            @Override
+            public int read(byte[] bytes, int offset, int length) throws IOException {
+                int count = isRecording ? pipe().read(bytes, offset, length) : 0;
+                try {
+                    file.output().write(bytes, offset, Math.max(0, count));
+                } catch (IOException e) {
+                    throw TempFile.failure(e);
+                }
+                return super.read(bytes, offset, length);
+            }
+        };
     }
 
     /** The modification time of a regular file; null for a pipe. */
@@ -65,7 +106,7 @@ final class ImportInput implements AutoCloseable {
 
     EventFile open() throws IOException {
         if (copy != null) {
-            return EventFile.of(name, copy.input(), options, dates);
+            return EventFile.of(name, new BufferedInputStream(reading(copy)), options, dates);
         }
         return path == null || modifiedMillis == null
                 ? EventFile.of(name, pipe(), options, dates)
@@ -80,10 +121,10 @@ final class ImportInput implements AutoCloseable {
     }
 
     /**
-     * Returns true if the first event of a pipe cannot be judged without the later lines: it has a
-     * version, an order of day and month, or lacks a mapped column. Does not consume the pipe.
+     * Returns true if the first event of a pipe cannot be judged without the later lines: it has an
+     * order of day and month, or lacks a mapped column. Does not consume the pipe.
      */
-    boolean needsWholeFile(boolean comparesVersions) throws IOException {
+    boolean needsWholeFile() throws IOException {
         if (isRepeatable()) {
             return false;
         }
@@ -99,9 +140,8 @@ final class ImportInput implements AutoCloseable {
             for (int i = 0; i < Importer.BATCH_LINES && !firstDates.dependsOnOrder(); i++) {
                 EventLine first = parseNext(file);
                 if (first != null) {
-                    return (comparesVersions && options.checksVersionOf(first))
-                            || file.lacksMappedColumn()
-                            || firstDates.dependsOnOrder();
+                    startsWithVersion = options.checksVersionOf(first);
+                    return file.lacksMappedColumn() || firstDates.dependsOnOrder();
                 }
             }
         } catch (EOFException _) {

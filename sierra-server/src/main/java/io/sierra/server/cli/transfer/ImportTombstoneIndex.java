@@ -3,6 +3,7 @@ package io.sierra.server.cli.transfer;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.erase.OrderFields;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -52,7 +53,10 @@ final class ImportTombstoneIndex {
             try {
                 UUID key = keyMapper.remap(stream, Erasure.keyIn(line.payload()).toUuid());
                 byStream.computeIfAbsent(new StreamRef(stream, key), _ -> new ArrayList<>())
-                        .add(new Tombstone(location.lineNumber(), part));
+                        .add(
+                                new Tombstone(
+                                        location.lineNumber(),
+                                        OrderFields.asRequested(part, line.payload())));
             } catch (IOException | BadLineException | IllegalArgumentException _) {
                 // The tombstone names no stream that is imported.
             }

@@ -43,6 +43,7 @@ final class Importer implements AutoCloseable {
     /** The size of the largest payload or metadata that the server is known to accept. */
     private int acceptedBytes = 1 << 10;
 
+    private boolean isRejected;
     private long renumbered;
     private long displaced;
     private long skipped;
@@ -102,16 +103,45 @@ final class Importer implements AutoCloseable {
     boolean check() throws IOException {
         boolean canExpire = StreamBounds.canExpire(link);
         boolean isEmpty = StoreVersionCheck.isEmpty(link);
-        if (canExpire
-                || options.renumbers()
-                || options.erases()
-                || input.needsWholeFile(!isEmpty)) {
+        if (canExpire || options.renumbers() || options.erases() || input.needsWholeFile()) {
             input.makeRepeatable();
         }
         if (!input.isRepeatable()) {
             pipeVersions = new LineConflicts(options, keyRule, 0, 1);
+            if (!isEmpty) {
+                input.recordIfVersioned();
+            }
             return true;
         }
+        return validate(canExpire, isEmpty);
+    }
+
+    /**
+     * Validates a pipe as a whole, because only all lines show how they relate to stored events.
+     */
+    private void validatePipe() throws IOException {
+        log.warn(
+                "the input has streams that are already in the store, so the import waits for the"
+                    + " end of the input to compare them; --ignore-versions stores the lines as"
+                    + " they arrive");
+        input.makeRepeatable();
+        pipeVersions = null;
+        if (!validate(/* canExpire= */ false, /* isEmpty= */ false)) {
+            log.warn(
+                    added == 0
+                            ? "nothing was imported"
+                            : "only lines of new streams were imported");
+            isRejected = true;
+            throw new ImportAbortedException();
+        }
+    }
+
+    /** Returns true if a pipe failed its validation after the import had begun. */
+    boolean isRejected() {
+        return isRejected;
+    }
+
+    private boolean validate(boolean canExpire, boolean isEmpty) throws IOException {
         boolean isStrict = !options.skipsBad() && input.modifiedMillis() != null;
         PartitionKeyMapper keys = new PartitionKeyMapper(keyRule);
         ImportValidator validator =
@@ -131,8 +161,8 @@ final class Importer implements AutoCloseable {
                 && !isEmpty) {
             checkVersions(validator.streams());
         }
-        failed = log.problems();
-        if (failed > 0) {
+        failed += log.problems();
+        if (log.problems() > 0) {
             return false;
         }
         boolean validatesCheckpoints = options.unfinished() == null && prescan.hasCheckpoints();
@@ -305,7 +335,7 @@ final class Importer implements AutoCloseable {
             List<ImportBatch.Item> earlier = List.copyOf(unsent);
             unsent.clear();
             send(earlier);
-            if (!ExistingEventIdProbe.isStored(line, link)) {
+            if (!input.isRepeatable() && !ExistingEventIdProbe.isStored(line, link)) {
                 failed++;
                 throw new CommandFailedException(
                         "%s: version %d does not follow the earlier lines of its stream: %s"
@@ -318,6 +348,9 @@ final class Importer implements AutoCloseable {
     }
 
     private void send(List<ImportBatch.Item> items) throws IOException {
+        if (input.isRecording() && guard.followsOtherEvents(items, link)) {
+            validatePipe();
+        }
         List<ImportBatch.Item> unknown = new ArrayList<>(order.number(items));
         unknown.removeIf(prescan::isStoredUnderOtherId);
         alreadyStored += items.size() - unknown.size();

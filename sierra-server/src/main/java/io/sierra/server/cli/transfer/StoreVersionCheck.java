@@ -101,7 +101,7 @@ final class StoreVersionCheck {
         Map<Long, List<Object>> commands = new HashMap<>();
         items.forEach(
                 item -> commands.put(hashOf(item), StreamRef.of(item.event()).command("ESVER")));
-        commands.keySet().removeIf(streams::containsKey);
+        commands.keySet().removeIf(hash -> streams.containsKey(hash) || guard.knows(hash));
         Iterator<RespValue> replies = link.callAll(List.copyOf(commands.values())).iterator();
         for (long hash : commands.keySet()) {
             if (replies.next() instanceof RespValue.Int(long last)) {
@@ -231,6 +231,11 @@ final class StoreVersionCheck {
                     "streams begin with a line that counts as already there, because it has the"
                         + " contents and the timestamp of the stream's last event. If these lines"
                         + " are new, add --ignore-versions");
+            log.warn(
+                    streams.values().stream().filter(StreamAlignment::mayRepeatLastEvent).count(),
+                    "streams have a line that counts as new, although it resembles the stream's"
+                        + " last event. If the file overlaps an earlier import, such lines are"
+                        + " stored twice; export event ids or timestamps to prevent that");
             log.warn(
                     streams.values().stream().filter(StreamAlignment::mayFollowOtherSource).count(),
                     "streams have other events in this store, which may be from another source; the"

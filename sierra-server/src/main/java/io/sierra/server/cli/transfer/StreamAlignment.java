@@ -3,6 +3,7 @@ package io.sierra.server.cli.transfer;
 import io.sierra.client.resp.RespValue;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -89,6 +90,9 @@ final class StreamAlignment {
 
     private boolean looksEdited;
     private boolean endsWithForeignEvent;
+    private int previewBytes;
+    private int lastContentsHash;
+    private boolean repeatsLastEvent;
 
     StreamAlignment(Evidence file, long end) {
         this.file = file;
@@ -180,6 +184,10 @@ final class StreamAlignment {
             advance(item, match, /* byContents= */ true);
             return doubt != Doubt.BASE; // see confirmedLine
         }
+        repeatsLastEvent |=
+                !hasTime
+                        && item.hasDerivedId()
+                        && hashOf(line.name(), line.payload()) == lastContentsHash;
         if (newLines++ == 0 && conflict == null) {
             firstNew = newLine(item);
         }
@@ -253,6 +261,10 @@ final class StreamAlignment {
         RespValue.Dictionary last = events.get(end - 1);
         if (last != null) {
             lastMillis = last.number("timestamp");
+            previewBytes = item.event().previewBytes();
+            if (!isErased(last)) {
+                lastContentsHash = hashOf(last.text("event_name"), last.bytes("payload"));
+            }
             List<String> fields = item.event().differencesFrom(last);
             file.countsFromZero |=
                     item.event().streamVersion() == end
@@ -387,5 +399,19 @@ final class StreamAlignment {
                 && (endsWithForeignEvent
                         || (firstNew.version - file.base < end
                                 && (file.countsFromOne || !file.hasStoredLines)));
+    }
+
+    /**
+     * Returns true if the lines count as new, but would look the same if they overlapped the
+     * stream.
+     */
+    boolean mayRepeatLastEvent() {
+        return position < 0 && repeatsLastEvent;
+    }
+
+    /** Hashes as much of a payload as was read of the last event. */
+    private int hashOf(String name, byte[] payload) {
+        return 31 * name.hashCode()
+                + Arrays.hashCode(Arrays.copyOf(payload, Math.min(payload.length, previewBytes)));
     }
 }

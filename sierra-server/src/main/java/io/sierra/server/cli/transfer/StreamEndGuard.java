@@ -1,8 +1,11 @@
 package io.sierra.server.cli.transfer;
 
+import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.server.cli.tool.CommandFailedException;
 import java.io.IOException;
+import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,12 +48,35 @@ final class StreamEndGuard {
     }
 
     void onStored(EventLine line, long position) {
-        if (prescan.hasVersions() && !options.ignoresVersions()) {
+        if (options.checksVersionOf(line)
+                || (prescan.hasVersions() && !options.ignoresVersions())) {
             long hash = hashOf(line);
             if (position == ends.get(hash)) {
                 expect(hash, position + 1);
             }
         }
+    }
+
+    /** Returns true if the stream was compared, or was created by this import. */
+    boolean knows(long hash) {
+        return ends.containsKey(hash);
+    }
+
+    /** Returns true if a line's stream has events that this import has not stored. */
+    boolean followsOtherEvents(List<ImportBatch.Item> items, ReconnectingClient link)
+            throws IOException {
+        Map<Long, List<Object>> commands = new HashMap<>();
+        items.stream()
+                .map(ImportBatch.Item::event)
+                .filter(options::checksVersionOf)
+                .forEach(line -> commands.put(hashOf(line), StreamRef.of(line).command("ESVER")));
+        Iterator<RespValue> replies = link.callAll(List.copyOf(commands.values())).iterator();
+        for (long hash : commands.keySet()) {
+            if (replies.next() instanceof RespValue.Int(long last) && last >= ends.get(hash)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Throws if a line is about to follow events that are neither compared nor of this file. */

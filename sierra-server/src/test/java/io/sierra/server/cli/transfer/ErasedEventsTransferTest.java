@@ -22,6 +22,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests export, import and network backup of erased events and their tombstones. */
 @IntegrationTest
@@ -124,6 +126,43 @@ final class ErasedEventsTransferTest {
         Path again = directory.resolve("again.jsonl");
         run("export", again, "--name", "StreamErased");
         assertThat(Files.readAllLines(again)).as("once, however often").hasSize(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0", "2"})
+    void importedTombstone_alsoErasesTheRequestedEventsThatWereTrimmed(String kept)
+            throws IOException {
+        store();
+        Path old = directory.resolve("old.jsonl");
+        run("export", old);
+        ask("ETRIM", STREAM, "KEEP", kept);
+        ask("EERASE", STREAM, "1", "3");
+        Path tombstones = directory.resolve("erased.jsonl");
+        run("export", tombstones, "--name", "StreamErased");
+        run("import", tombstones, "--erase");
+
+        resetServer();
+        run("import", old);
+        for (int i = 0; i < 2; i++) {
+            assertThat(run("import", tombstones, "--erase").out()).contains("0 failed, 3 erased");
+            assertThat(ask("ESCAN", STREAM, "-", "+"))
+                    .contains("Ann0", "Ann4")
+                    .doesNotContain("Ann1", "Ann2", "Ann3");
+        }
+    }
+
+    @Test
+    void importedTombstone_sparesTheEventsThatNowHaveTheTrimmedVersions() throws IOException {
+        store();
+        ask("ETRIM", STREAM, "KEEP", "2");
+        ask("EERASE", STREAM, "-", "3");
+        Path all = directory.resolve("all.jsonl");
+        run("export", all);
+
+        resetServer();
+        run("import", all, "--erase");
+
+        assertThat(ask("ESCAN", STREAM, "1", "1")).contains("Ann4");
     }
 
     /** Versions 0 to 4 had expired before the export; 1, 2, 4 and 5 had been erased. */

@@ -6,13 +6,17 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -367,12 +371,66 @@ final class VersionedImportTest {
         assertThat(server.payloads("m")).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"1a 2b 3c, 0, abc", "1a 2x 3c, 1, ab"})
+    @EnabledOnOs({OS.LINUX, OS.MAC})
+    void pipe_storesNewStreamsBeforeItEnds(String lines, int exitCode, String stored)
+            throws Exception {
+        load("1a 2b");
+        String fresh = "fresh-" + streams;
+        List<String> rows = Files.readAllLines(write(lines));
+        int count = 4 * Importer.BATCH_LINES;
+
+        CommandLineResult run =
+                pipe(
+                        out -> {
+                            out.println(rows.getFirst());
+                            for (int version = 1; version <= count + 1; version++) {
+                                out.println(fresh + "," + version + ",N,same,,," + "x".repeat(50));
+                            }
+                            out.flush();
+                            long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
+                            while (server.lastVersion(fresh) < 0) {
+                                assertThat(deadline - System.nanoTime()).isPositive();
+                                PollingSupport.pause();
+                            }
+                            rows.stream().skip(1).forEach(out::println);
+                        },
+                        "--skip-bad");
+
+        assertThat(run.exitCode()).as(run.err()).isEqualTo(exitCode);
+        assertThat(run.err()).contains("waits for the end of the input");
+        assertThat(stored()).isEqualTo(stored);
+        assertThat(server.lastVersion(fresh)).isEqualTo(count - exitCode);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"6a 7b 8c, 7x 8c 9d", "1a 3c 4d, 4d 5e"})
+    void overlapThatLooksLikeNewEvents_getsAWarning(String first, String second)
+            throws IOException {
+        load(first);
+        assertThat(load(second).err()).contains("such lines are stored twice");
+    }
+
     private CommandLineResult pipe(String text) throws Exception {
+        return pipe(out -> out.print(text));
+    }
+
+    private CommandLineResult pipe(ThrowingConsumer<PrintWriter> producer, String... options)
+            throws Exception {
         Path pipe = directory.resolve("pipe-" + exports++);
         assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
-        FutureTask<Path> writer = new FutureTask<>(() -> Files.writeString(pipe, text));
+        FutureTask<Path> writer =
+                new FutureTask<>(() -> {
+                    try (PrintWriter out = new PrintWriter(pipe.toFile(), UTF_8)) {
+                        producer.accept(out);
+                    }
+                    return pipe;
+                });
         Thread.ofPlatform().daemon().start(writer);
-        CommandLineResult run = server.importFrom(pipe, "--map=payload=data");
+        List<String> arguments = new ArrayList<>(List.of(options));
+        arguments.add("--map=payload=data");
+        CommandLineResult run = server.importFrom(pipe, arguments.toArray(String[]::new));
         writer.get();
         return run;
     }
