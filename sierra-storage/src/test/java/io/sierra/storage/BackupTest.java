@@ -569,7 +569,8 @@ final class BackupTest {
         full.faults().setUsableBytes(300_000);
 
         assertThatThrownBy(() -> backUpTo(full))
-                .hasMessageContainingAll("not enough disk space in ", ": the backup needs ");
+                .hasMessageContainingAll("not enough disk space in ", ": the backup needs ")
+                .matches(error -> BackupTarget.meansFull(error.getMessage()), "lets --keep prune");
         assertThat(target.list("segments/00000")).isEmpty();
     }
 

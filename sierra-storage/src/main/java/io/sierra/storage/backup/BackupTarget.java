@@ -71,7 +71,9 @@ public final class BackupTarget implements AutoCloseable {
     private static final String LAGGING_SUFFIX = ".lagging";
 
     private static final Pattern FULL =
-            Pattern.compile("(?i)no space left|quota|cap exceeded|storage ?full|status 507");
+            Pattern.compile(
+                    "(?i)no space left|not enough disk space|quota|cap exceeded|storage"
+                        + " ?full|status 507");
 
     /** The file name suffix of packed copies, which keeps older versions from reusing them. */
     static final String PACKED_SUFFIX = "-packed.evts";

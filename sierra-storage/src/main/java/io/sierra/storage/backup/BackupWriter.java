@@ -1,6 +1,5 @@
 package io.sierra.storage.backup;
 
-import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupManifest.PartitionEnd;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
@@ -102,12 +101,6 @@ final class BackupWriter implements BackupSink.Appender, Closeable {
             boolean isOfOneInstant,
             Set<Integer> lagging)
             throws IOException {
-        if (target.isRestore() && meta.features().contains(Features.EXPIRED)) {
-            // An empty loss tells a verification why the tombstones of expired events are missing.
-            for (int partitionId : lagging) {
-                addLost(partitionId, endOf(partitionId), List.of());
-            }
-        }
         List<SegmentCopy> copies = new ArrayList<>();
         int copiedFiles = 0;
         long copiedBytes = 0;

@@ -169,7 +169,7 @@ public final class Restore {
                 /* needsAllDeltas= */ untilMillis == Long.MAX_VALUE);
         directory.begin();
         copyAll(kept);
-        if (hasDeltas || salvages || !points.laggingIn(manifest).isEmpty()) {
+        if (hasDeltas || salvages) {
             applyDeltas(points, untilMillis, requiredId);
         } else {
             removeMisplacedPartitions();

@@ -142,15 +142,17 @@ final class BucketCheck implements LogWalk.Listener {
                 || (running && files.segments(bucketId).size() > segmentsRead)) {
             return;
         }
-        gone.uncoveredGoneFrames()
-                .forEach((partitionId, location) -> {
-                    if (walk.isWhole(partitionId) && !withLosses.contains(partitionId)) {
-                        logs.onProblem(
-                                location,
-                                "events of partition %d were removed by compaction, but no tombstone covers them"
-                                        .formatted(partitionId));
-                    }
-                });
+        for (var uncovered : gone.uncoveredGoneFrames().entrySet()) {
+            int partitionId = uncovered.getKey();
+            if (walk.isWhole(partitionId)
+                    && !withLosses.contains(partitionId)
+                    && !EarlyEndMarker.exists(files.device(), partitionId)) {
+                logs.onProblem(
+                        uncovered.getValue(),
+                        "events of partition %d were removed by compaction, but no tombstone covers them"
+                                .formatted(partitionId));
+            }
+        }
     }
 
     /** Reports an offline partition: as a note if its corruption was found, else a finding. */

@@ -15,6 +15,7 @@ import io.sierra.storage.backup.TargetLocation;
 import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.backup.internal.HistoryId;
 import io.sierra.storage.backup.internal.LaterDeletions;
+import io.sierra.storage.check.EarlyEndMarker;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -204,6 +205,7 @@ final class RestoreCommand extends StoreCommand {
                                     + ShellWord.of(directory));
                 }
                 for (int id : points.laggingIn(manifest)) {
+                    EarlyEndMarker.create(device, id);
                     long end =
                             manifest.partitions().stream()
                                     .filter(partition -> partition.partitionId() == id)

@@ -122,8 +122,8 @@ final class Importer implements AutoCloseable {
     private void validatePipe() throws IOException {
         log.warn(
                 "the input has streams that are already in the store, so the import waits for the"
-                    + " end of the input to compare them; --ignore-versions stores the lines as"
-                    + " they arrive");
+                        + " end of the input to compare them; --ignore-versions stores the lines as"
+                        + " they arrive");
         input.makeRepeatable();
         pipeVersions = null;
         if (!validate(/* canExpire= */ false, /* isEmpty= */ false)) {

@@ -234,8 +234,8 @@ final class StoreVersionCheck {
             log.warn(
                     streams.values().stream().filter(StreamAlignment::mayRepeatLastEvent).count(),
                     "streams have a line that counts as new, although it resembles the stream's"
-                        + " last event. If the file overlaps an earlier import, such lines are"
-                        + " stored twice; export event ids or timestamps to prevent that");
+                            + " last event. If the file overlaps an earlier import, such lines are"
+                            + " stored twice; export event ids or timestamps to prevent that");
             log.warn(
                     streams.values().stream().filter(StreamAlignment::mayFollowOtherSource).count(),
                     "streams have other events in this store, which may be from another source; the"

@@ -12,6 +12,7 @@ import io.sierra.storage.StoreOptions;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.EventViews;
+import io.sierra.testing.LongRunningTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.ScaledTest;
 import io.sierra.testing.SystemTest;
@@ -78,7 +79,11 @@ final class BackupFaultsTest {
     }
 
     static LongStream seeds() {
-        return RandomTestSeeds.from(1, 1, 3);
+        return RandomTestSeeds.from(1, 1);
+    }
+
+    static LongStream moreSeeds() {
+        return RandomTestSeeds.from(2, 2);
     }
 
     private CommandLineResult run(String line) {
@@ -276,6 +281,13 @@ final class BackupFaultsTest {
             }
             Files.write(file, intact);
         }
+    }
+
+    @ParameterizedTest(name = "-Dsierra.seed={0}")
+    @MethodSource("moreSeeds")
+    @LongRunningTest
+    void restore_equalsTheModelOrReportsTheLoss_withMoreSeeds(long seed) throws IOException {
+        restore_equalsTheModelOrReportsTheLoss_whateverObjectIsBroken(seed);
     }
 
     /** Runs a restore and the commands that it suggests. Returns true if it was exact. */
