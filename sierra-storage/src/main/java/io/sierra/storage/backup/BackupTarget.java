@@ -73,7 +73,7 @@ public final class BackupTarget implements AutoCloseable {
     private static final Pattern FULL =
             Pattern.compile(
                     "(?i)no space left|not enough disk space|quota|cap exceeded|storage"
-                        + " ?full|status 507");
+                            + " ?full|status 507");
 
     /** The file name suffix of packed copies, which keeps older versions from reusing them. */
     static final String PACKED_SUFFIX = "-packed.evts";

@@ -3,7 +3,6 @@ package io.sierra.storage.backup;
 import io.sierra.storage.backup.internal.ObjectStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.util.HexFormat;
 import java.util.List;
@@ -12,7 +11,6 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.zip.CRC32C;
 
 /**
  * The numbered entries of a continuous backup. Writers need no lock, because only one attempt to
@@ -54,7 +52,7 @@ final class DeltaLog {
     /** Returns false if another attempt has taken the entry's number. */
     boolean create(DeltaHeader delta, ByteBuffer records) throws IOException {
         String key = key(delta.number());
-        byte[] contents = withChecksum(key, delta.encode(), records);
+        byte[] contents = ObjectChecksum.append(key, delta.encode(), records);
         if (!objects.create(key, contents)) {
             return contains(delta);
         }
@@ -70,26 +68,11 @@ final class DeltaLog {
 
     void createPart(long number, long id, int part, ByteBuffer records) throws IOException {
         String key = partKey(number, id, part);
-        var _ = objects.create(key, withChecksum(key, ByteBuffer.allocate(0), records));
+        var _ = objects.create(key, ObjectChecksum.append(key, ByteBuffer.allocate(0), records));
     }
 
     void deletePart(long number, long id, int part) throws IOException {
         objects.delete(partKey(number, id, part));
-    }
-
-    static byte[] withChecksum(String key, ByteBuffer header, ByteBuffer records) {
-        ByteBuffer all =
-                ByteBuffer.allocate(header.remaining() + records.remaining() + Integer.BYTES)
-                        .put(header)
-                        .put(records);
-        return all.putInt(checksum(key, all.array())).array();
-    }
-
-    private static int checksum(String key, byte[] contents) {
-        CRC32C crc = new CRC32C();
-        crc.update(key.getBytes(StandardCharsets.UTF_8));
-        crc.update(contents, 0, contents.length - Integer.BYTES);
-        return (int) crc.getValue();
     }
 
     boolean exists(long number) throws IOException {
@@ -170,21 +153,10 @@ final class DeltaLog {
 
     private ByteBuffer readObject(String key) throws IOException {
         try {
-            return verified(key, objects.read(key), objects.describe(key));
+            return ObjectChecksum.verified(key, objects.read(key), objects.describe(key));
         } catch (NoSuchFileException _) {
             throw new DamagedTargetException(objects.describe(key) + " is missing");
         }
-    }
-
-    /** Returns an object without its checksum. */
-    static ByteBuffer verified(String key, byte[] object, String description)
-            throws DamagedTargetException {
-        ByteBuffer contents = ByteBuffer.wrap(object);
-        int end = contents.limit() - Integer.BYTES;
-        if (end < 0 || contents.getInt(end) != checksum(key, contents.array())) {
-            throw new DamagedTargetException(description + " is corrupt: checksum mismatch");
-        }
-        return contents.limit(end);
     }
 
     /** Passes all records of an entry to a sink, and returns their size in bytes. */

@@ -270,7 +270,7 @@ public final class EventBackup {
             Backup.Result result =
                     writer.finish(id, requiredSettings(), clock, cut.isOfOneInstant(), lagging());
             target.markLagging(id, lagging());
-            LaggingErasureFile.write(target.device(), id, erasures);
+            LaggingErasureFile.write(target.device(), id, erasures.drain());
             target.write(result.manifest());
             target.markLoss(loss, id);
             return result;

@@ -17,28 +17,26 @@ final class LaggingErasureFile {
         return "manifests/" + backupId + ".erasures";
     }
 
-    static void write(Device target, String backupId, DeltaRecords erasures) throws IOException {
+    static void write(Device target, String backupId, ByteBuffer records) throws IOException {
         String path = pathOf(backupId);
-        if (erasures.size() > 0) {
+        if (records.hasRemaining()) {
             AtomicFile.write(
-                    target,
-                    path,
-                    DeltaLog.withChecksum(path, ByteBuffer.allocate(0), erasures.drain()));
+                    target, path, ObjectChecksum.append(path, ByteBuffer.allocate(0), records));
         }
     }
 
-    static void replay(Device target, String backupId, BackupSink sink, Consumer<String> problems)
+    /** Returns the erasures as delta records, or none if the file is absent or corrupt. */
+    static ByteBuffer read(Device target, String backupId, Consumer<String> problems)
             throws IOException {
         String path = pathOf(backupId);
         try {
             if (target.exists(path)) {
-                DeltaRecords.replay(
-                        DeltaLog.verified(
-                                path, AtomicFile.read(target, path), target.describe(path)),
-                        sink);
+                return ObjectChecksum.verified(
+                        path, AtomicFile.read(target, path), target.describe(path));
             }
         } catch (DamagedTargetException e) {
             problems.accept(String.valueOf(e.getMessage()));
         }
+        return ByteBuffer.allocate(0);
     }
 }

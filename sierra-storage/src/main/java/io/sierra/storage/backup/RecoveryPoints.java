@@ -283,7 +283,7 @@ public final class RecoveryPoints {
     void scanUnfolded(String id, List<String> ids, BackupSink sink, Consumer<String> problems)
             throws IOException {
         if (!BackupId.isBase(id)) {
-            LaggingErasureFile.replay(target.device(), id, sink, problems);
+            DeltaRecords.replay(LaggingErasureFile.read(target.device(), id, problems), sink);
             return;
         }
         Optional<Long> next = nextBase(id, ids);

@@ -1,0 +1,36 @@
+package io.sierra.storage.backup;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.zip.CRC32C;
+
+/** The checksum at the end of an object with delta records, which also covers the key. */
+final class ObjectChecksum {
+    private ObjectChecksum() {}
+
+    static byte[] append(String key, ByteBuffer header, ByteBuffer records) {
+        ByteBuffer all =
+                ByteBuffer.allocate(header.remaining() + records.remaining() + Integer.BYTES)
+                        .put(header)
+                        .put(records);
+        return all.putInt(checksum(key, all.array())).array();
+    }
+
+    private static int checksum(String key, byte[] contents) {
+        CRC32C crc = new CRC32C();
+        crc.update(key.getBytes(StandardCharsets.UTF_8));
+        crc.update(contents, 0, contents.length - Integer.BYTES);
+        return (int) crc.getValue();
+    }
+
+    /** Returns an object without its checksum. */
+    static ByteBuffer verified(String key, byte[] object, String description)
+            throws DamagedTargetException {
+        ByteBuffer contents = ByteBuffer.wrap(object);
+        int end = contents.limit() - Integer.BYTES;
+        if (end < 0 || contents.getInt(end) != checksum(key, contents.array())) {
+            throw new DamagedTargetException(description + " is corrupt: checksum mismatch");
+        }
+        return contents.limit(end);
+    }
+}
