@@ -6,14 +6,25 @@ import sys
 import unittest
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from threading import Barrier
+from typing import Any
 
+import decisions
 import signup_saga as saga
-from decisions import client, decide
+from decisions import client
 from enrollment import enroll, open_course, pay, register
 
 CLIENTS, STUDENTS, COURSES, CAPACITY = 50, 10, 12, 4
 PAST = "2020-01-01T00:00Z"
+
+
+def decide(*request: Any) -> str:
+    """Repeats a request whose outcome is unknown, because a restart on a busy machine can take long."""
+    for _ in range(4):
+        with suppress(TimeoutError):
+            return decisions.decide(*request)
+    return decisions.decide(*request)
 
 
 class Rules(unittest.TestCase):

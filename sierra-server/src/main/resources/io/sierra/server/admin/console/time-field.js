@@ -40,7 +40,7 @@ class TimeField {
     /** @param end first or last: what a month or a day stands for */
     constructor(end, onChange) {
         this.#end = end;
-        this.element = element('input', {placeholder: 'e.g. 2015-03-31', autocomplete: 'off', change: () => {
+        this.element = element('input', {placeholder: 'YYYY-MM-DD', autocomplete: 'off', change: () => {
             const isWrong = this.element.value.trim() !== '' && parseTime(this.element.value) === null;
             this.element.setCustomValidity(isWrong ? 'Enter a time, day or month, such as 2015-03-31 14:00, 2015-03-31 or 2015-03.' : '');
             if (this.element.reportValidity()) {
