@@ -160,6 +160,24 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    void importedErasure_removesARestoredReason() throws Exception {
+        String erasures = home.resolve("erased.jsonl").toString();
+        park("a");
+        run("backup", "target", "--address", address());
+        calls.ok("EERASE a - +");
+        run("export", "--address", address(), "--name", "StreamErased", "-o", erasures);
+        stop();
+        directory = home.resolve("restored");
+        run("restore", "target", "--dir", directory.toString());
+        start();
+        assertThat(log()).contains("secret");
+
+        run("import", erasures, "--erase", "--address", address());
+
+        assertThat(log()).doesNotContain("secret");
+    }
+
+    @Test
     void reason_survivesTheLossOfItsNode() throws Exception {
         try (RealCluster cluster = new RealCluster(home, 3, 3)) {
             cluster.startAll();

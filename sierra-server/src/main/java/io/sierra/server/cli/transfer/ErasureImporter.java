@@ -1,6 +1,7 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.event.internal.ReasonRecord;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.server.groups.PositionStreams;
 import io.sierra.storage.erase.Erasure;
@@ -65,6 +66,9 @@ final class ErasureImporter {
             throw new BadLineException(
                     "the payload does not specify which events to erase, as a StreamErased line"
                             + " must");
+        }
+        if (ReasonRecord.isStream(erasure.streamId())) {
+            return; // the server erases reasons with their stream, whose tombstone follows
         }
         String stream = erasure.streamId().toString();
         UUID key = streams.remap(stream, keyIn(event.payload()));
