@@ -2,9 +2,11 @@ package io.sierra.server.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
+import io.sierra.protocol.internal.Internal;
 
 /** Writes numbers as decimal text without allocating. */
-final class DecimalWriter {
+@Internal
+public final class DecimalWriter {
     private static final int LARGEST_SMALL = 999;
 
     private DecimalWriter() {}
@@ -46,7 +48,7 @@ final class DecimalWriter {
     }
 
     /** Writes a number other than {@link Long#MIN_VALUE} into an array; returns the end offset. */
-    static int write(long value, byte[] out, int offset) {
+    public static int write(long value, byte[] out, int offset) {
         int begin = offset;
         long rest = value;
         if (value < 0) {

@@ -1,6 +1,7 @@
 package io.sierra.server.resp;
 
 import io.netty.buffer.ByteBuf;
+import io.sierra.protocol.internal.Internal;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -42,7 +43,9 @@ public final class UuidText {
         out.writeLong(digits(leastSignificantBits));
     }
 
-    static void write(long mostSignificantBits, long leastSignificantBits, byte[] out, int offset) {
+    @Internal
+    public static void write(
+            long mostSignificantBits, long leastSignificantBits, byte[] out, int offset) {
         long second = digits(mostSignificantBits);
         long third = digits(leastSignificantBits >>> Integer.SIZE);
         LONG.set(out, offset, digits(mostSignificantBits >>> Integer.SIZE));

@@ -1,5 +1,6 @@
 package io.sierra.server.text;
 
+import io.sierra.server.text.internal.ByteSearch;
 import io.sierra.storage.read.StoredBytes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -183,6 +184,7 @@ public final class JsonDocument {
             return false;
         }
         while (!isAtEnd()) {
+            position = ByteSearch.jsonSpecial(data, position, end - 1);
             byte next = data[position++];
             if (next == '"') {
                 return true;

@@ -2,6 +2,7 @@ package io.sierra.server.text;
 
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.sierra.server.text.internal.ByteSearch;
 import io.sierra.storage.read.StoredBytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,11 +21,7 @@ public final class Utf8 {
 
     /** Returns true if the first {@code length} bytes are valid UTF-8. Fast for ASCII. */
     public static boolean isValid(byte[] bytes, int length) {
-        int bits = 0;
-        for (int i = 0; i < length; i++) {
-            bits |= bytes[i];
-        }
-        return bits >= 0
+        return ByteSearch.nonAscii(bytes, 0, length) == length
                 || ByteBufUtil.isText(
                         Unpooled.wrappedBuffer(bytes), 0, length, StandardCharsets.UTF_8);
     }

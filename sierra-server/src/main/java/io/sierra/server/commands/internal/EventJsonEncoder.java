@@ -1,28 +1,26 @@
 package io.sierra.server.commands.internal;
 
-import com.fasterxml.jackson.core.Base64Variants;
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.SerializableString;
-import com.fasterxml.jackson.core.io.SerializedString;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.resp.DecimalWriter;
 import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.PlainValue;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.resp.UuidText;
 import io.sierra.server.text.JsonDocument;
 import io.sierra.server.text.Utf8;
+import io.sierra.server.text.internal.ByteSearch;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.StoredBytes;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Base64;
 import java.util.UUID;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /**
  * Encodes events as JSON objects. Numbers are 64-bit integers, and ids are lower-case UUIDs.
@@ -45,32 +43,32 @@ import java.util.function.Supplier;
  * before the thread encodes another event.
  */
 public final class EventJsonEncoder {
-    private static final SerializableString SUBSCRIPTION_ID = field("subscription_id");
-    private static final SerializableString CURSOR = field("cursor");
-    private static final SerializableString EVENT_ID = field("event_id");
-    private static final SerializableString PARTITION_KEY = field("partition_key");
-    private static final SerializableString PARTITION_ID = field("partition_id");
-    private static final SerializableString TRANSACTION_ID = field("transaction_id");
-    private static final SerializableString PARTITION_SEQUENCE = field("partition_sequence");
-    private static final SerializableString STREAM_VERSION = field("stream_version");
-    private static final SerializableString TIMESTAMP = field("timestamp");
-    private static final SerializableString STREAM_ID = field("stream_id");
-    private static final SerializableString EVENT_NAME = field("event_name");
-    private static final SerializableString METADATA = field("metadata");
-    private static final SerializableString PAYLOAD = field("payload");
-    private static final SerializableString METADATA_ENCODING = field("metadata_encoding");
-    private static final SerializableString PAYLOAD_ENCODING = field("payload_encoding");
-    private static final SerializableString ERASED = field("erased");
-    private static final SerializableString ERROR = field("error");
+    private static final byte[] SUBSCRIPTION_ID = field("subscription_id");
+    private static final byte[] CURSOR = field("cursor");
+    private static final byte[] EVENT_ID = field("event_id");
+    private static final byte[] PARTITION_KEY = field("partition_key");
+    private static final byte[] PARTITION_ID = field("partition_id");
+    private static final byte[] TRANSACTION_ID = field("transaction_id");
+    private static final byte[] PARTITION_SEQUENCE = field("partition_sequence");
+    private static final byte[] STREAM_VERSION = field("stream_version");
+    private static final byte[] TIMESTAMP = field("timestamp");
+    private static final byte[] STREAM_ID = field("stream_id");
+    private static final byte[] EVENT_NAME = field("event_name");
+    private static final byte[] METADATA = field("metadata");
+    private static final byte[] PAYLOAD = field("payload");
+    private static final byte[] METADATA_ENCODING = field("metadata_encoding");
+    private static final byte[] PAYLOAD_ENCODING = field("payload_encoding");
+    private static final byte[] ERASED = field("erased");
+    private static final byte[] ERROR = field("error");
 
-    private static final SerializableString JSON = field("json");
-    private static final SerializableString TEXT = field("text");
-    private static final SerializableString BASE64 = field("base64");
+    private static final byte[] JSON = ascii("\"json\"");
+    private static final byte[] TEXT = ascii("\"text\"");
+    private static final byte[] BASE64 = ascii("\"base64\"");
 
     private static final ThreadLocal<EventJsonEncoder> OF_THREAD =
             ThreadLocal.withInitial(EventJsonEncoder::new);
 
-    private static final JsonFactory FACTORY = new JsonFactory();
+    private static final int MAX_SHORT_VALUE_BYTES = UuidText.LENGTH + 2;
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final int INITIAL_CAPACITY = 256;
 
@@ -82,23 +80,18 @@ public final class EventJsonEncoder {
 
     private final JsonDocument anyDocument = new JsonDocument();
     private final JsonDocument portableDocument = JsonDocument.portable();
-    private final ByteBuf uuid = Unpooled.buffer(UuidText.LENGTH);
-    private ByteBuf data = Unpooled.buffer(INITIAL_CAPACITY);
+
+    private byte[] data =
+            new byte[Math.max(StreamId.MAX_LENGTH_BYTES, NewEvent.MAX_NAME_LENGTH_BYTES)];
     private ByteBuf out = Unpooled.buffer(INITIAL_CAPACITY);
     private Frames text = new Frames(out);
-    private JsonGenerator generator;
+
     private int longFromBytes;
 
     /** Decides which values of the current event are embedded. */
     private JsonDocument document = anyDocument;
 
-    EventJsonEncoder() {
-        try {
-            generator = newGenerator();
-        } catch (IOException e) {
-            throw new UncheckedIOException("cannot write JSON to the output buffer", e);
-        }
-    }
+    EventJsonEncoder() {}
 
     public static EventJsonEncoder ofThread() {
         return OF_THREAD.get();
@@ -136,19 +129,14 @@ public final class EventJsonEncoder {
      * encoded event. No other encoding more than doubles a value.
      */
     public long escapeBytes(EventView event) {
-        return escapeBytes(event.metadataLengthBytes(), event::copyMetadata)
-                + escapeBytes(event.payloadLengthBytes(), event::copyPayload);
+        return escapeBytes(event.metadataLengthBytes() < LONG_BYTES ? copyMetadata(event) : 0)
+                + escapeBytes(event.payloadLengthBytes() < LONG_BYTES ? copyPayload(event) : 0);
     }
 
-    private long escapeBytes(int lengthBytes, Consumer<ByteBuffer> copy) {
-        if (lengthBytes == 0 || lengthBytes >= LONG_BYTES) {
-            return 0;
-        }
-        copy.accept(scratch(lengthBytes));
-        byte[] bytes = data.array();
+    private long escapeBytes(int lengthBytes) {
         int controls = 0;
-        for (int i = 0; i < lengthBytes; i++) {
-            byte b = bytes[i];
+        for (int i = ByteSearch.control(data, 0, lengthBytes); i < lengthBytes; i++) {
+            byte b = data[i];
             if ((b & 0xE0) == 0 && b != '\n' && b != '\r' && b != '\t') {
                 controls++;
             }
@@ -158,30 +146,22 @@ public final class EventJsonEncoder {
 
     /** Encodes {@code {"subscription_id":…,"error":problem}}. Valid until the next call. */
     public Frames error(UUID subscriptionId, String problem) {
-        try {
-            begin(subscriptionId);
-            generator.writeFieldName(ERROR);
-            generator.writeString(problem);
-            return end();
-        } catch (IOException e) {
-            throw new UncheckedIOException("cannot write JSON to the output buffer", e);
-        }
+        begin(subscriptionId);
+        out.writeBytes(ERROR);
+        string(problem);
+        return end();
     }
 
-    private void begin() throws IOException {
+    private void begin() {
         text.cut(0); // release any large values left by an event that failed
-        data = forReuse(data);
-        out = forReuse(out);
-        text = new Frames(out);
-        boolean isInsideLastEvent = !generator.getOutputContext().inRoot();
-        if (isInsideLastEvent) {
-            // The previous event failed partway, which left the generator inside an object.
-            generator = newGenerator();
+        if (out.capacity() > MAX_KEPT_CAPACITY) {
+            out = Unpooled.buffer(INITIAL_CAPACITY);
+            text = new Frames(out);
         }
-        generator.writeStartObject();
+        out.clear();
     }
 
-    private void begin(UUID subscriptionId) throws IOException {
+    private void begin(UUID subscriptionId) {
         begin();
         uuid(
                 SUBSCRIPTION_ID,
@@ -196,13 +176,13 @@ public final class EventJsonEncoder {
         return end();
     }
 
-    private Frames end() throws IOException {
-        generator.writeEndObject();
-        generator.flush();
+    /** The opening brace replaces the comma before the first field. */
+    private Frames end() {
+        out.setByte(0, '{').writeByte('}');
         return text;
     }
 
-    private void fixedParts(EventView event) throws IOException {
+    private void fixedParts(EventView event) {
         uuid(EVENT_ID, event.eventIdMostSignificantBits(), event.eventIdLeastSignificantBits());
         uuid(
                 PARTITION_KEY,
@@ -219,94 +199,114 @@ public final class EventJsonEncoder {
     }
 
     private void variableParts(EventView event) throws IOException {
-        event.copyStreamId(scratch(event.streamIdLengthBytes()));
-        name(STREAM_ID);
-        event.copyName(scratch(event.nameLengthBytes()));
-        name(EVENT_NAME);
-        SerializableString metadataEncoding =
-                data(
-                        METADATA,
-                        event.metadataLengthBytes(),
-                        event::copyMetadata,
-                        event::keepMetadata);
-        SerializableString payloadEncoding =
-                data(PAYLOAD, event.payloadLengthBytes(), event::copyPayload, event::keepPayload);
-        encoding(METADATA_ENCODING, metadataEncoding);
-        encoding(PAYLOAD_ENCODING, payloadEncoding);
+        event.copyStreamId(data, 0);
+        name(STREAM_ID, data, event.streamIdLengthBytes());
+        event.copyName(data, 0);
+        name(EVENT_NAME, data, event.nameLengthBytes());
+        out.writeBytes(METADATA);
+        byte[] metadataEncoding =
+                event.metadataLengthBytes() < longFromBytes
+                        ? shortData(copyMetadata(event))
+                        : longData(event.keepMetadata());
+        out.writeBytes(PAYLOAD);
+        byte[] payloadEncoding =
+                event.payloadLengthBytes() < longFromBytes
+                        ? shortData(copyPayload(event))
+                        : longData(event.keepPayload());
+        out.writeBytes(METADATA_ENCODING).writeBytes(metadataEncoding);
+        out.writeBytes(PAYLOAD_ENCODING).writeBytes(payloadEncoding);
         if (event.isErased()) {
             byte[] storedName = event.storedName();
-            scratch(storedName.length).put(storedName);
-            name(ERASED);
+            name(ERASED, storedName, storedName.length);
         }
     }
 
-    /** Sizes {@link #data} to this length and returns a view of it for the caller to fill. */
-    private ByteBuffer scratch(int lengthBytes) {
-        data.clear().ensureWritable(lengthBytes).writerIndex(lengthBytes);
-        return data.internalNioBuffer(0, lengthBytes);
+    /** Copies the metadata to {@link #data}, and returns its length. */
+    private int copyMetadata(EventView event) {
+        event.copyMetadata(scratch(event.metadataLengthBytes()), 0);
+        return event.metadataLengthBytes();
     }
 
-    private void number(SerializableString field, long value) throws IOException {
-        generator.writeFieldName(field);
-        generator.writeNumber(value);
+    /** Copies the payload to {@link #data}, and returns its length. */
+    private int copyPayload(EventView event) {
+        event.copyPayload(scratch(event.payloadLengthBytes()), 0);
+        return event.payloadLengthBytes();
     }
 
-    private void uuid(SerializableString field, long high, long low) throws IOException {
-        uuid.clear();
-        UuidText.write(high, low, uuid);
-        generator.writeFieldName(field);
-        generator.writeRawUTF8String(uuid.array(), uuid.arrayOffset(), UuidText.LENGTH);
+    private byte[] scratch(int lengthBytes) {
+        if (data.length < lengthBytes) {
+            data = new byte[2 * Integer.highestOneBit(lengthBytes)];
+        }
+        return data;
+    }
+
+    /**
+     * Writes a field's name, and returns the offset of its short value in the array of {@link
+     * #out}.
+     */
+    private int beginShortField(byte[] field) {
+        out.ensureWritable(field.length + MAX_SHORT_VALUE_BYTES);
+        System.arraycopy(field, 0, out.array(), out.writerIndex(), field.length);
+        return out.writerIndex() + field.length;
+    }
+
+    private void number(byte[] field, long value) {
+        int start = beginShortField(field);
+        out.writerIndex(DecimalWriter.write(value, out.array(), start));
+    }
+
+    private void uuid(byte[] field, long high, long low) {
+        int start = beginShortField(field);
+        byte[] array = out.array();
+        array[start] = '"';
+        UuidText.write(high, low, array, start + 1);
+        array[start + 1 + UuidText.LENGTH] = '"';
+        out.writerIndex(start + UuidText.LENGTH + 2);
     }
 
     /** Writes a name, which may be invalid UTF-8 if it was not appended through the server. */
-    private void name(SerializableString field) throws IOException {
-        int lengthBytes = data.readableBytes();
-        generator.writeFieldName(field);
-        if (Utf8.isValid(data.array(), lengthBytes)) {
-            generator.writeUTF8String(data.array(), 0, lengthBytes);
+    private void name(byte[] field, byte[] name, int lengthBytes) {
+        out.writeBytes(field);
+        if (Utf8.isValid(name, lengthBytes)) {
+            string(name, lengthBytes);
         } else {
-            generator.writeString(data.toString(StandardCharsets.UTF_8));
+            string(new String(name, 0, lengthBytes, StandardCharsets.UTF_8));
         }
     }
 
-    /** Writes metadata or a payload in a suitable encoding, and returns that encoding. */
-    private SerializableString data(
-            SerializableString field,
-            int lengthBytes,
-            Consumer<ByteBuffer> copy,
-            Supplier<StoredBytes> keep)
-            throws IOException {
-        generator.writeFieldName(field);
-        if (lengthBytes >= longFromBytes) {
-            return longData(keep.get());
-        }
-        copy.accept(scratch(lengthBytes));
-        return shortData(data.array(), lengthBytes);
+    private void string(String value) {
+        byte[] utf8 = value.getBytes(StandardCharsets.UTF_8);
+        string(utf8, utf8.length);
     }
 
-    private SerializableString shortData(byte[] bytes, int lengthBytes) throws IOException {
-        if (!Utf8.isValid(bytes, lengthBytes)) {
-            generator.writeBinary(Base64Variants.MIME_NO_LINEFEEDS, bytes, 0, lengthBytes);
+    private void string(byte[] utf8, int lengthBytes) {
+        int plain = ByteSearch.jsonSpecial(utf8, 0, lengthBytes);
+        out.writeByte('"').writeBytes(utf8, 0, plain);
+        if (plain < lengthBytes) {
+            JsonStringValue.writeEscaped(Arrays.copyOfRange(utf8, plain, lengthBytes), out);
+        }
+        out.writeByte('"');
+    }
+
+    /** Writes the value in {@link #data} in a suitable encoding, and returns that encoding. */
+    private byte[] shortData(int lengthBytes) {
+        if (!Utf8.isValid(data, lengthBytes)) {
+            out.writeByte('"')
+                    .writeBytes(Base64.getEncoder().encode(ByteBuffer.wrap(data, 0, lengthBytes)))
+                    .writeByte('"');
             return BASE64;
         }
-        if (document.is(bytes, lengthBytes)) {
-            beginValue();
-            out.writeBytes(bytes, 0, lengthBytes);
+        if (document.is(data, lengthBytes)) {
+            out.writeBytes(data, 0, lengthBytes);
             return JSON;
         }
-        generator.writeUTF8String(bytes, 0, lengthBytes);
+        string(data, lengthBytes);
         return TEXT;
     }
 
-    /** Advances the generator past a value that is written directly to the output. */
-    private void beginValue() throws IOException {
-        generator.writeRawValue("");
-        generator.flush();
-    }
-
     /** Adds a large value for streaming, and takes ownership of {@code bytes}. */
-    private SerializableString longData(StoredBytes bytes) throws IOException {
-        beginValue();
+    private byte[] longData(StoredBytes bytes) throws IOException {
+
         try {
             if (!Utf8.isValid(bytes)) {
                 text.add(JsonStringValue.ofBytes(bytes));
@@ -324,37 +324,11 @@ public final class EventJsonEncoder {
         }
     }
 
-    private void encoding(SerializableString field, SerializableString encoding)
-            throws IOException {
-        generator.writeFieldName(field);
-        generator.writeString(encoding);
+    private static byte[] field(String name) {
+        return ascii(",\"" + name + "\":");
     }
 
-    private JsonGenerator newGenerator() throws IOException {
-        JsonGenerator created = FACTORY.createGenerator(new BufferOutput());
-        created.setRootValueSeparator(null);
-        return created;
-    }
-
-    private static ByteBuf forReuse(ByteBuf buffer) {
-        return buffer.capacity() <= MAX_KEPT_CAPACITY
-                ? buffer.clear()
-                : Unpooled.buffer(INITIAL_CAPACITY);
-    }
-
-    private static SerializableString field(String name) {
-        return new SerializedString(name);
-    }
-
-    private final class BufferOutput extends OutputStream {
-        @Override
-        public void write(int b) {
-            out.writeByte(b);
-        }
-
-        @Override
-        public void write(byte[] bytes, int offset, int length) {
-            out.writeBytes(bytes, offset, length);
-        }
+    private static byte[] ascii(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
     }
 }

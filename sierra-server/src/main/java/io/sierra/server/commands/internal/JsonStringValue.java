@@ -79,7 +79,7 @@ final class JsonStringValue implements LongValue {
         }
     }
 
-    private static void writeEscaped(byte[] text, ByteBuf out) {
+    static void writeEscaped(byte[] text, ByteBuf out) {
         byte[] escaped = new byte[CODE_LENGTH * text.length];
         int length = 0;
         for (byte next : text) {
