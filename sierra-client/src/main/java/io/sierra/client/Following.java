@@ -7,6 +7,7 @@ import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionRunner;
+import io.sierra.protocol.internal.StreamPrefixes;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -36,7 +37,7 @@ public final class Following<E> {
         this(
                 client,
                 types,
-                new SubscriptionFilter(null, 0, "", Set.of()),
+                new SubscriptionFilter(null, 0, StreamPrefixes.ALL, Set.of()),
                 /* range= */ null,
                 Positions.START,
                 positions -> {});
@@ -62,7 +63,7 @@ public final class Following<E> {
         return new Following<>(
                 client,
                 types,
-                new SubscriptionFilter(stream, fromVersion, "", Set.of()),
+                new SubscriptionFilter(stream, fromVersion, StreamPrefixes.ALL, Set.of()),
                 /* range= */ null,
                 start,
                 onCaughtUp);
@@ -70,10 +71,16 @@ public final class Following<E> {
 
     /** Selects the streams whose ids start with {@code prefix}. */
     public Following<E> streamsWithPrefix(String prefix) {
+        return streamsWithPrefixes(prefix);
+    }
+
+    /** Selects the streams whose ids start with any of at most 32 prefixes. */
+    public Following<E> streamsWithPrefixes(String prefix, String... more) {
         return new Following<>(
                 client,
                 types,
-                new SubscriptionFilter(null, 0, prefix, Set.of()),
+                new SubscriptionFilter(
+                        null, 0, SubscriptionFilter.prefixesOf(prefix, more), Set.of()),
                 range,
                 start,
                 onCaughtUp);
@@ -97,7 +104,7 @@ public final class Following<E> {
         return new Following<>(
                 client,
                 types,
-                new SubscriptionFilter(null, 0, scope.prefix(), Set.of()),
+                new SubscriptionFilter(null, 0, scope.prefixes(), Set.of()),
                 newRange,
                 start,
                 onCaughtUp);
@@ -134,13 +141,14 @@ public final class Following<E> {
         SubscriptionFilter followed = scope;
         if (range != null) {
             int partition = range.partitionIn(client::partitionOf);
-            followed = new SubscriptionFilter(null, 0, scope.prefix(), Set.of(partition));
+            followed = new SubscriptionFilter(null, 0, scope.prefixes(), Set.of(partition));
             AnchoredCheckpoint checkpoint =
                     AnchoredPositions.checkpointsOf(positions.next())
                             .getOrDefault(partition, AnchoredCheckpoint.START);
             positions = new Positions(new AnchoredPositions(Map.of(partition, checkpoint)));
         }
         String name = "the subscription to " + followed;
+        String commonPrefix = scope.prefixes().common();
         SubscriptionRunner runner =
                 new SubscriptionRunner(
                         name,
@@ -151,8 +159,9 @@ public final class Following<E> {
                         positions,
                         stored -> {
                             if ((range == null || range.includes(stored))
+                                    && scope.prefixes().match(stored.stream())
                                     && (scope.stream() != null
-                                            || !types.skips(stored, scope.prefix()))) {
+                                            || !types.skips(stored, commonPrefix))) {
                                 handler.accept(types.read(stored));
                             }
                         },

@@ -20,7 +20,9 @@ import io.sierra.client.internal.projection.SqlCheckpointStore;
 import io.sierra.client.internal.projection.StreamCheckpointStore;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
+import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionTask;
+import io.sierra.protocol.internal.StreamPrefixes;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
@@ -52,7 +54,7 @@ public final class Processor<E> {
     private final EventTypes<E> types;
     private final String name;
 
-    private String prefix = "";
+    private StreamPrefixes prefixes = StreamPrefixes.ALL;
     private Map<String, Integer> versions;
     private int parallel;
     private boolean isInTimeOrder;
@@ -116,7 +118,7 @@ public final class Processor<E> {
         dispatcher = other.dispatcher;
         types = other.types;
         name = other.name;
-        prefix = other.prefix;
+        prefixes = other.prefixes;
         versions = other.versions;
         parallel = other.parallel;
         isInTimeOrder = other.isInTimeOrder;
@@ -139,7 +141,12 @@ public final class Processor<E> {
 
     /** Selects the streams whose ids start with the prefix. */
     public Processor<E> streamsWithPrefix(String newPrefix) {
-        return with(copy -> copy.prefix = newPrefix);
+        return streamsWithPrefixes(newPrefix);
+    }
+
+    /** Selects the streams whose ids start with any of at most 32 prefixes. */
+    public Processor<E> streamsWithPrefixes(String prefix, String... more) {
+        return with(copy -> copy.prefixes = SubscriptionFilter.prefixesOf(prefix, more));
     }
 
     /** Selects the events of one class or nested sealed interface. */
@@ -425,7 +432,7 @@ public final class Processor<E> {
     }
 
     private HandledEvents selection() {
-        return new HandledEvents(prefix, versions);
+        return new HandledEvents(prefixes, versions);
     }
 
     private Subscription start(CheckpointStore store, ProcessorWorker<E> worker) {

@@ -112,7 +112,7 @@ final class CatalogueTest {
         }
         assertThat(times().of(segments() - 1)).isEmpty();
         assertThat(times().of(segments())).isEmpty();
-        assertThat(disk.list(DIRECTORY)).hasSizeLessThan(ranges.size());
+        assertThat(catalogueFiles()).hasSizeLessThan(ranges.size());
     }
 
     @Test
@@ -159,7 +159,7 @@ final class CatalogueTest {
     void corruptCatalogueFile_isRebuilt() throws IOException {
         for (int n = 0; n < 30; n++) append("stream-%02d".formatted(n), n);
         List<String> before = list(StreamRange.ALL, 100);
-        String path = DIRECTORY + "/" + disk.list(DIRECTORY).getFirst();
+        String path = DIRECTORY + "/" + catalogueFiles().getFirst();
         for (long offset : new long[] {3, 50, 70, 700}) {
             close();
             flip(path, offset);
@@ -174,8 +174,12 @@ final class CatalogueTest {
                 }
             }
             settle();
-            path = DIRECTORY + "/" + disk.list(DIRECTORY).getFirst();
+            path = DIRECTORY + "/" + catalogueFiles().getFirst();
         }
+    }
+
+    private List<String> catalogueFiles() throws IOException {
+        return disk.list(DIRECTORY).stream().filter(name -> name.endsWith(".cidx")).toList();
     }
 
     private void flip(String path, long offset) throws IOException {

@@ -8,6 +8,11 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.Quorum;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.EventViews;
+import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.selection.internal.IndexQuery;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,6 +55,8 @@ final class ColdReadTest {
     private static long pageBytes;
 
     private final List<Long> versions = new ArrayList<>();
+    private final ManuallySteppedExecutors background =
+            new ManuallySteppedExecutors(/* fanOut= */ 4);
     private EventStore store;
 
     @BeforeAll
@@ -63,7 +70,9 @@ final class ColdReadTest {
             for (int i = 0; i < STREAMS * EVENTS; i++) {
                 var event =
                         TestEventFactory.event(
-                                "order-" + i % STREAMS, TestEventFactory.id(i), "x".repeat(90));
+                                (i % STREAMS == 1_234 ? "invoice-" : "order-") + i % STREAMS,
+                                TestEventFactory.id(i),
+                                "x".repeat(90));
                 assertThat(
                                 bucket.stage(
                                         event.streamId().defaultPartitionKey(),
@@ -77,16 +86,16 @@ final class ColdReadTest {
             bucket.drainStaged(bucket::confirm);
             bucket.endBatch();
         }
+        ManuallySteppedExecutors indexing = new ManuallySteppedExecutors(/* fanOut= */ 4);
+        try (EventStore _ =
+                EventStore.open(FileDevice.open(directory), OPTIONS, indexing, Quorum.ALONE)) {
+            assertThat(indexing.settle(1_000)).isTrue();
+        }
     }
 
     @BeforeEach
     void openWithColdPageCache() throws Exception {
-        store =
-                EventStore.open(
-                        FileDevice.open(directory),
-                        OPTIONS,
-                        new ManuallySteppedExecutors(/* fanOut= */ 4),
-                        Quorum.ALONE);
+        store = EventStore.open(FileDevice.open(directory), OPTIONS, background, Quorum.ALONE);
         // The first operations load classes and map the segment.
         load(0);
         get(0);
@@ -128,6 +137,42 @@ final class ColdReadTest {
 
         assertThat(pagesReadSince(before)).isLessThanOrEqualTo(8);
         assertThat(versions).containsExactly(7L);
+    }
+
+    @Test
+    void selectiveRebuild_readsAtMostFourPagesForEachMatch() throws IOException {
+        assertThat(background.settle(1_000)).isTrue();
+        rebuild("refund-"); // loads classes
+        long before = bytesRead();
+        rebuild("invoice-");
+        assertThat(pagesReadSince(before)).isLessThanOrEqualTo(4 * EVENTS);
+        assertThat(versions).hasSize(EVENTS);
+    }
+
+    private void rebuild(String prefix) throws IOException {
+        store.scanPartition(
+                0,
+                ScanRange.ascending(0, Long.MAX_VALUE),
+                100,
+                new SelectiveVisitor() {
+                    @Override
+                    public IndexQuery query() {
+                        return IndexQuery.of(List.of(), List.of(TestEventFactory.utf8(prefix)))
+                                .ordered()
+                                .withGaps();
+                    }
+
+                    @Override
+                    public boolean onSkipped(long first, long end) {
+                        return true;
+                    }
+
+                    @Override
+                    public boolean onEvent(EventView event) {
+                        return !EventViews.streamIdOf(event).toString().startsWith(prefix)
+                                || versions.add(event.streamVersion());
+                    }
+                });
     }
 
     private void load(int stream) throws IOException {

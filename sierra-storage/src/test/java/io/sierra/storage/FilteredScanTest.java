@@ -188,8 +188,7 @@ final class FilteredScanTest {
             }
             disk.append(TestStore.key(0), transaction);
         }
-        EventSelection selection =
-                new EventSelection(0, Long.MAX_VALUE, List.of(TestEventFactory.utf8("rare")));
+        EventSelection selection = EventSelection.ALL.containing("rare"); // no index serves text
         ScanRange rest = new ScanRange(0, Long.MAX_VALUE, isBackwards, selection);
         List<Long> found = new ArrayList<>();
         int pages = 0;

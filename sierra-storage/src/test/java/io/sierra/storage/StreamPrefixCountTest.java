@@ -154,7 +154,8 @@ final class StreamPrefixCountTest {
             // expected after the crash
         }
         disk = after;
-        List<String> files = disk.list(DIRECTORY);
+        List<String> files =
+                disk.list(DIRECTORY).stream().filter(name -> !name.endsWith(".sel")).toList();
         if (!files.isEmpty() && random.nextBoolean()) {
             disk.delete(DIRECTORY + "/" + files.get(random.nextInt(files.size())));
         }

@@ -3,6 +3,7 @@ package io.sierra.client.test;
 import io.sierra.client.test.MemoryStore.CommandException;
 import io.sierra.protocol.internal.EventHash;
 import io.sierra.protocol.internal.FeedToken;
+import io.sierra.protocol.internal.StreamPrefixes;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.internal.SystemStreamKind.Reader;
 import java.nio.charset.StandardCharsets;
@@ -26,7 +27,7 @@ final class MemoryFeedCommand {
     private final MemoryStore store;
     private final FeedToken token;
     private final List<MemoryEvent> page = new ArrayList<>();
-    private String prefix = "";
+    private final StreamPrefixes prefixes;
     private List<String> names = List.of();
     private long blockMillis;
     private boolean isCaughtUp;
@@ -35,11 +36,12 @@ final class MemoryFeedCommand {
     MemoryFeedCommand(ArgumentParser words, MemoryStore store) throws CommandException {
         this.store = store;
         byte[] after = {};
+        List<String> given = new ArrayList<>();
         while (words.hasNext()) {
             if (words.skipIf("AFTER")) {
                 after = words.bytes("token after AFTER");
             } else if (words.skipIf("STREAMPREFIX")) {
-                prefix = words.next("text after STREAMPREFIX");
+                given.add(words.next("text after STREAMPREFIX"));
             } else if (words.skipIf("NAMES")) {
                 names = words.eventNames();
             } else if (words.skipIf("BLOCK")) {
@@ -50,9 +52,11 @@ final class MemoryFeedCommand {
                 throw words.unexpected("AFTER, STREAMPREFIX, NAMES, BLOCK, NAME or end of input");
             }
         }
+        prefixes = new StreamPrefixes(given);
         int filterHash =
                 FeedToken.filterHashOf(
-                        names.stream().map(MemoryFeedCommand::utf8).toList(), utf8(prefix));
+                        names.stream().map(MemoryFeedCommand::utf8).toList(),
+                        prefixes.hashedBytes());
         try {
             token =
                     after.length == 0
@@ -148,10 +152,12 @@ final class MemoryFeedCommand {
 
     private boolean isSelected(MemoryEvent event) {
         String stream = event.stream();
-        return stream.startsWith(prefix)
+        return prefixes.match(stream)
                 && (names.isEmpty() || names.contains(event.name()))
                 && (!Reader.FEED.omits(SystemStreamKind.ofReserved(stream))
-                        || Reader.FEED.omits(prefix));
+                        || prefixes.each().stream()
+                                .anyMatch(prefix ->
+                                        stream.startsWith(prefix) && Reader.FEED.omits(prefix)));
     }
 
     private static int hashOf(MemoryEvent event) {

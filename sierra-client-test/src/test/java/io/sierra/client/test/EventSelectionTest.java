@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.client.Appended;
 import io.sierra.client.EventName;
 import io.sierra.client.EventTypes;
+import io.sierra.client.Following;
 import io.sierra.client.JacksonCodec;
 import io.sierra.client.MissedEvents;
 import io.sierra.client.MissedEventsException;
@@ -211,6 +212,35 @@ class EventSelectionTest {
         assertThatThrownBy(start(wider)::join).hasMessageContaining("event 0 of stream {客户}-us");
         runUntil(wider.missedEvents(MissedEvents.SKIP), append("{客户}-us", new NewEvent.Placed()));
         assertThat(handled()).containsExactly("{客户}-eu@0", "{客户}-us@1");
+    }
+
+    @Test
+    void addedStreamPrefix_findsOnlyItsOwnMissedEvents() throws SQLException {
+        append("other-{客户}", new NewEvent.Placed());
+        append("invoice-{客户}", new NewEvent.Placed());
+        runUntil(
+                newRelease.streamsWithPrefix("order-"),
+                append("order-{客户}", new NewEvent.Placed()));
+        Processor<NewEvent> both = newRelease.streamsWithPrefixes("order-", "invoice-");
+        assertThatThrownBy(start(both)::join)
+                .hasMessageContaining("event 0 of stream invoice-{客户}");
+        append("other-{客户}", new NewEvent.Placed());
+        runUntil(
+                both.missedEvents(MissedEvents.SKIP),
+                append("invoice-{客户}", new NewEvent.Placed()));
+        runUntil(both, append("order-{客户}", new NewEvent.Placed()));
+        assertThat(handled())
+                .containsExactlyInAnyOrder("order-{客户}@0", "invoice-{客户}@1", "order-{客户}@1");
+
+        for (Following<NewEvent> scope : List.of(events.follow(), events.follow().tag("客户"))) {
+            List<String> streams = new CopyOnWriteArrayList<>();
+            started.add(
+                    scope.streamsWithPrefixes("order-", "invoice-")
+                            .start(event -> streams.add(event.stream())));
+            await(() -> streams.size() >= 4);
+            assertThat(streams)
+                    .containsExactly("invoice-{客户}", "order-{客户}", "invoice-{客户}", "order-{客户}");
+        }
     }
 
     @Test

@@ -29,6 +29,8 @@ public enum Capability {
     @Internal
     REJECTIONS(Protocol.WITH_REJECTIONS, "REJECT"),
     @Internal
+    SEVERAL_PREFIXES(Protocol.WITH_REJECTIONS, "several STREAMPREFIX options in a consumer group"),
+    @Internal
     FILTER_ROLLBACK(Protocol.WITH_REJECTIONS, "a lower FILTERVERSION");
 
     private final int protocol;

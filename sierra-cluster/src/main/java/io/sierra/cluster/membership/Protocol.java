@@ -21,7 +21,7 @@ import java.util.Set;
  *       7 remote lookup of a stream's latest trimmed time and of unconfirmed clock jumps;
  *         deadlines
  *       8 a stored agreement on the version; ordinary streams with the prefix of deadlines
- *       9 rejected events and filter rollbacks in the state of consumer groups
+ *       9 rejected events, filter rollbacks and several prefixes in the state of consumer groups
  * </pre>
  *
  * <p>A message or replicated record newer than version 1 must wait until {@link

@@ -26,7 +26,9 @@ import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
 import io.sierra.storage.read.internal.PartitionScan;
+import io.sierra.storage.read.internal.SelectiveVisitor;
 import io.sierra.storage.segment.LostRange;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -98,7 +100,8 @@ final class ClusterReader implements EventReader {
     }
 
     @Override
-    public void prefetch(Stream<PartitionScan> scans, long events) throws IOException {
+    public void prefetch(Stream<PartitionScan> scans, long events, IndexQuery query)
+            throws IOException {
         if (prefetched != null) {
             List<PartitionScan> all =
                     scans.filter(scan -> scan.range().first() < scan.watermark()).toList();
@@ -106,7 +109,8 @@ final class ClusterReader implements EventReader {
                     all.stream()
                             .filter(scan -> !isLocal(scan.partitionId(), scan.watermark()))
                             .toList(),
-                    (double) events / all.size());
+                    (double) events / all.size(),
+                    query);
         }
     }
 
@@ -236,7 +240,9 @@ final class ClusterReader implements EventReader {
                 range,
                 count,
                 visitor,
-                (rest, left) -> new ReadRequest.PartitionEvents(part, rest, left),
+                (rest, left) ->
+                        new ReadRequest.PartitionEvents(
+                                part, rest, left, SelectiveVisitor.queryOf(visitor)),
                 EventPage::partitionSequence);
     }
 
@@ -292,7 +298,12 @@ final class ClusterReader implements EventReader {
             try (ReadResponse.Found answer = pageOf(rest.of(wanted, left))) {
                 EventPage page = new EventPage(answer.events(), answer.reservation());
                 while (page.next()) {
-                    left = visitor.onEvent(page) ? left - 1 : 0;
+                    if (!page.isSkipped()) {
+                        left = visitor.onEvent(page) ? left - 1 : 0;
+                    } else if (!((SelectiveVisitor) visitor)
+                            .onSkipped(page.partitionSequence(), page.skippedEnd())) {
+                        left = 0;
+                    }
                     if (left == 0) {
                         return page.next() ? position.of(page) : answer.value();
                     }

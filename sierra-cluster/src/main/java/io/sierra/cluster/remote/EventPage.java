@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An erased event has the bits of its name length inverted, and carries its stored name.
  *
+ * <p>A header without a stream id stands for the sequences that an index has skipped, from its
+ * sequence to its version, exclusive. Only the response to a request with a query has such headers.
+ *
  * <p>The accessors return the current event; call {@link #next} before using them.
  */
 final class EventPage implements EventView {
@@ -93,6 +96,43 @@ final class EventPage implements EventView {
         out.room(name.length).put(name);
         event.copyMetadata(out.room(event.metadataLengthBytes()));
         event.copyPayload(out.room(event.payloadLengthBytes()));
+    }
+
+    static void writeSkipped(long first, long end, MessageWriter out) {
+        out.room(HEADER_LENGTH)
+                .put(new byte[SEQUENCE])
+                .putLong(first)
+                .putLong(end)
+                .put(new byte[HEADER_LENGTH - TIMESTAMP]);
+    }
+
+    /** Returns true if the current entry is a range of skipped sequences instead of an event. */
+    boolean isSkipped() {
+        return streamIdLengthBytes() == 0;
+    }
+
+    long skippedEnd() {
+        return int64(VERSION);
+    }
+
+    /** Consumes the page, and returns true if an index has skipped any sequences. */
+    boolean hasSkipped() {
+        while (next()) {
+            if (isSkipped()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Consumes the page, and returns true if a sequence is in a skipped range, after its start. */
+    boolean skipsAcross(long sequence) {
+        while (next() && partitionSequence() < sequence) {
+            if (isSkipped() && sequence < skippedEnd()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Advances to the next event; returns false if there is none. */

@@ -2,15 +2,17 @@ package io.sierra.cluster.remote;
 
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.util.concurrent.Semaphore;
 
 /**
  * Writes the events of one response as an {@link EventPage}. Close it once the response is sent.
  */
-final class EventPageWriter implements EventVisitor, AutoCloseable {
+final class EventPageWriter implements SelectiveVisitor, AutoCloseable {
     private final MessageWriter out;
     private final long allowedBytes;
+    private final IndexQuery query;
     private final Semaphore largeResponses;
     private boolean hasPermit;
     private int refusedBytes;
@@ -21,7 +23,9 @@ final class EventPageWriter implements EventVisitor, AutoCloseable {
      * @param allowedBytes the longest response for which the requesting node has memory
      * @param largeResponses limits the large responses that this node builds at a time
      */
-    EventPageWriter(MessageWriter out, long allowedBytes, Semaphore largeResponses) {
+    EventPageWriter(
+            MessageWriter out, long allowedBytes, IndexQuery query, Semaphore largeResponses) {
+        this.query = query;
         this.out = out;
         this.allowedBytes = allowedBytes;
         this.largeResponses = largeResponses;
@@ -42,6 +46,17 @@ final class EventPageWriter implements EventVisitor, AutoCloseable {
         }
         EventPage.write(event, out);
         return out.lengthBytes() < RemoteReadService.PAGE_BYTES;
+    }
+
+    @Override
+    public IndexQuery query() {
+        return query;
+    }
+
+    @Override
+    public boolean onSkipped(long first, long end) {
+        EventPage.writeSkipped(first, end, out);
+        return true;
     }
 
     /** Returns the length of the response if it is not allowed, and else 0. */

@@ -5,6 +5,7 @@ import io.sierra.cluster.routing.MessageReader;
 import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.PartitionScan;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -32,8 +33,17 @@ final class PrefetchedScans {
     private final Map<Integer, Buffer> buffers = new HashMap<>();
     private final Map<Integer, Long> eventsByNode = new HashMap<>();
     private long bytesLeft;
+    private IndexQuery query = IndexQuery.ALL;
 
-    private record Chunk(byte[] events, long next) {}
+    /** Consecutive events of a partition, which include the events of a query. */
+    private record Chunk(byte[] events, long next, IndexQuery query) {
+        boolean serves(ReadRequest.PartitionEvents request) {
+            return query.isAll()
+                    || (query.covers(request.query())
+                            && !new EventPage(ByteBuffer.wrap(events))
+                                    .skipsAcross(request.range().first()));
+        }
+    }
 
     private static final class Buffer {
         final PartitionScan scan;
@@ -59,7 +69,9 @@ final class PrefetchedScans {
     }
 
     /** Replaces the contents with the start of the given scans, asking all nodes concurrently. */
-    void fetch(List<PartitionScan> scans, double eventsPerScan) throws IOException {
+    void fetch(List<PartitionScan> scans, double eventsPerScan, IndexQuery newQuery)
+            throws IOException {
+        query = newQuery;
         buffers.clear();
         eventsByNode.clear();
         bytesLeft = Share.PREFETCH_PER_FEED_PAGE.bytes();
@@ -90,7 +102,8 @@ final class PrefetchedScans {
                             Math.clamp(
                                     bytesLeft / 2 / nodes.size(),
                                     1 << 10,
-                                    ReadResponse.SMALL_BYTES)));
+                                    ReadResponse.SMALL_BYTES),
+                            query));
         }
         others.askConcurrently(requests)
                 .forEach((node, response) -> {
@@ -113,7 +126,11 @@ final class PrefetchedScans {
             Buffer buffer = Objects.requireNonNull(buffers.get(in.smallNumber()));
             long next = in.number();
             buffer.lastNanos = in.number();
-            buffer.chunks.put(buffer.next, new Chunk(in.bytes(), next));
+            byte[] events = in.bytes();
+            boolean isComplete =
+                    query.isAll() || !new EventPage(ByteBuffer.wrap(events)).hasSkipped();
+            buffer.chunks.put(
+                    buffer.next, new Chunk(events, next, isComplete ? IndexQuery.ALL : query));
             buffer.next = next == buffer.next ? ScanRange.NO_MORE : next;
         }
     }
@@ -131,6 +148,10 @@ final class PrefetchedScans {
             return null;
         }
         if (range.first() == buffer.next && bytesLeft > 0) {
+            query =
+                    request.query().isOrdered()
+                            ? request.query()
+                            : query; // a merge may narrow its query
             buffer.lastNanos = 0;
             eventsByNode.computeIfPresent(
                     buffer.node, (_, events) -> Math.min(GROWTH * events, MAX_EVENTS));
@@ -138,7 +159,9 @@ final class PrefetchedScans {
         }
         Map.Entry<Long, Chunk> found = buffer.chunks.floorEntry(range.first());
         Chunk chunk = found == null ? null : found.getValue();
-        if (chunk == null || (chunk.next != ScanRange.NO_MORE && chunk.next <= range.first())) {
+        if (chunk == null
+                || !chunk.serves(request)
+                || (chunk.next != ScanRange.NO_MORE && chunk.next <= range.first())) {
             return null;
         }
         return new ReadResponse.Found(

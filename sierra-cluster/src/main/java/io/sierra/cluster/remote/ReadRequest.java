@@ -11,8 +11,11 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamRange;
 import io.sierra.storage.read.internal.PartitionScan;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A request to read from another node's store. */
@@ -62,6 +65,42 @@ sealed interface ReadRequest {
                 || this instanceof FindEvent;
     }
 
+    /**
+     * Returns the events that a partition scan must not skip. The query follows the longest allowed
+     * response, where older releases ignore the query and return all events.
+     */
+    default IndexQuery query() {
+        return IndexQuery.ALL;
+    }
+
+    default void writeQuery(MessageWriter out) {
+        for (Set<Integer> terms :
+                List.of(query().names(), query().categories(), query().additional())) {
+            out.number(terms.size());
+            terms.forEach(term -> out.number(Integer.toUnsignedLong(term)));
+        }
+    }
+
+    /** Returns this request with the query that the rest of its message holds, if any. */
+    default ReadRequest readQuery(MessageReader in) {
+        IndexQuery query =
+                in.hasMore() ? new IndexQuery(terms(in), terms(in), terms(in)) : IndexQuery.ALL;
+        return switch (this) {
+            case PartitionEvents scan ->
+                    new PartitionEvents(scan.part, scan.range, scan.count, query);
+            case ScanBatch batch -> new ScanBatch(batch.scans, batch.events, batch.maxBytes, query);
+            default -> this;
+        };
+    }
+
+    private static Set<Integer> terms(MessageReader in) {
+        Set<Integer> terms = new HashSet<>();
+        for (int left = in.count(); left > 0; left--) {
+            terms.add((int) in.number());
+        }
+        return terms;
+    }
+
     /** A partition, and the exclusive end sequence up to which to read it. */
     record PartitionBound(int partitionId, long end) {}
 
@@ -100,8 +139,12 @@ sealed interface ReadRequest {
     }
 
     /** Requests the events of a partition in a range of sequences. */
-    record PartitionEvents(PartitionBound part, ScanRange range, long count)
+    record PartitionEvents(PartitionBound part, ScanRange range, long count, IndexQuery query)
             implements SinglePartition {
+        PartitionEvents(PartitionBound part, ScanRange range, long count) {
+            this(part, range, count, IndexQuery.ALL);
+        }
+
         @Override
         public @Nullable Capability needs() {
             return range.selection().hasText() ? Capability.SEARCH : null;
@@ -112,7 +155,8 @@ sealed interface ReadRequest {
      * Requests the first event of each scan, and then about {@code events} more in time order.
      * {@link ScanBatchReader} describes the response.
      */
-    record ScanBatch(List<TimedScan> scans, long events, int maxBytes) implements ReadRequest {
+    record ScanBatch(List<TimedScan> scans, long events, int maxBytes, IndexQuery query)
+            implements ReadRequest {
         @Override
         public List<PartitionBound> parts() {
             return List.of(); // each scan succeeds or fails on its own
@@ -376,7 +420,7 @@ sealed interface ReadRequest {
                                             in.smallNumber(), range(in, code), in.number()),
                                     in.number()));
                 }
-                yield new ScanBatch(scans, in.number(), in.smallNumber());
+                yield new ScanBatch(scans, in.number(), in.smallNumber(), IndexQuery.ALL);
             }
             case AGED_END -> new AgedEnd(in.smallNumber(), in.number());
             default -> throw MessageReader.unknown("question", code);

@@ -344,8 +344,12 @@ final class RemoteReadClient implements AutoCloseable {
                 });
         MessageWriter out = new MessageWriter(EXPECTED_BYTES);
         request.write(out.code(MessageKinds.READ).int64(number));
-        if (request.returnsEvents()) {
+        boolean hasQuery = !request.query().isAll();
+        if (request.returnsEvents() || hasQuery) {
             out.number(asked.allowedBytes);
+        }
+        if (hasQuery) {
+            request.writeQuery(out);
         }
         if (closed || !sender.send(asked.node, out.toBytes())) {
             asked.refuse("is unavailable");

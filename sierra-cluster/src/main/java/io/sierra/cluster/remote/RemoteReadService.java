@@ -15,6 +15,7 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ListIncompleteException;
 import io.sierra.storage.read.SharedThreads;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -131,8 +132,9 @@ final class RemoteReadService implements AutoCloseable {
         ReadRequest request;
         long allowedBytes;
         try {
-            request = ReadRequest.read(in);
+            ReadRequest head = ReadRequest.read(in);
             allowedBytes = in.hasMore() ? in.number() : Long.MAX_VALUE;
+            request = head.readQuery(in);
         } catch (RuntimeException e) {
             LOG.warn("cannot decode a read request from node {}: {}", node, e.toString());
             send(node, unavailable(number, e.toString()));
@@ -149,7 +151,8 @@ final class RemoteReadService implements AutoCloseable {
 
     private void answer(int node, long number, ReadRequest request, long allowedBytes) {
         MessageWriter found = begin(number).code(ReadResponse.FOUND);
-        try (EventPageWriter page = new EventPageWriter(found, allowedBytes, largeResponses)) {
+        try (EventPageWriter page =
+                new EventPageWriter(found, allowedBytes, request.query(), largeResponses)) {
             send(node, buildResponse(request, number, found, page));
         } catch (SharedThreads.InArchiveException _) {
             answerFromArchive(node, number, request, allowedBytes);
@@ -192,7 +195,8 @@ final class RemoteReadService implements AutoCloseable {
     /** Serves a request that does not require the local partitions to be caught up. */
     private MessageWriter answerAfterWaiting(ReadRequest request, long number) {
         MessageWriter out = begin(number).code(ReadResponse.FOUND);
-        try (EventPageWriter page = new EventPageWriter(out, Long.MAX_VALUE, largeResponses)) {
+        try (EventPageWriter page =
+                new EventPageWriter(out, Long.MAX_VALUE, IndexQuery.ALL, largeResponses)) {
             ReadResponse.endFound(out, executeRead(request, out, page));
             return out;
         } catch (IOException e) {

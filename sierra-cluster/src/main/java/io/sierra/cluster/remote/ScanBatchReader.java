@@ -3,9 +3,10 @@ package io.sierra.cluster.remote;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.SharedThreads;
 import io.sierra.storage.read.internal.PartitionScan;
+import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.PriorityQueue;
@@ -19,7 +20,7 @@ import java.util.function.Predicate;
  * time of the last event, and an {@link EventPage}. A chunk that does not advance means that the
  * partition needs a request of its own.
  */
-final class ScanBatchReader implements EventVisitor {
+final class ScanBatchReader implements SelectiveVisitor {
     /** A larger event is worth a request of its own. */
     private static final int MAX_EVENT_BYTES = 32 << 10;
 
@@ -82,6 +83,17 @@ final class ScanBatchReader implements EventVisitor {
         }
         chunk = new MessageWriter(0);
         return scan.range().first();
+    }
+
+    @Override
+    public IndexQuery query() {
+        return batch.query();
+    }
+
+    @Override
+    public boolean onSkipped(long first, long end) {
+        EventPage.writeSkipped(first, end, chunk);
+        return true;
     }
 
     @Override

@@ -1,6 +1,8 @@
 package io.sierra.cluster.subscription;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.selection.internal.IndexQuery;
 
 /** Selects the events that a subscription delivers. Called by one thread at a time. */
 @FunctionalInterface
@@ -8,4 +10,35 @@ public interface EventFilter {
     EventFilter ALL = _ -> true;
 
     boolean matches(EventView event);
+
+    /** Returns a superset of the matching events that the selection index can find. */
+    @Internal
+    default IndexQuery query() {
+        return IndexQuery.ALL;
+    }
+
+    /** Returns this filter with a query, which must select all events that match. */
+    @Internal
+    default EventFilter withQuery(IndexQuery query) {
+        return query.equals(query())
+                ? this
+                : new EventFilter() {
+                    @Override
+                    public boolean matches(EventView event) {
+                        return EventFilter.this.matches(event);
+                    }
+
+                    @Override
+                    public IndexQuery query() {
+                        return query;
+                    }
+                };
+    }
+
+    /** Returns a narrower filter, which keeps the query of this filter. */
+    @Internal
+    default EventFilter and(EventFilter other) {
+        EventFilter both = event -> matches(event) && other.matches(event);
+        return both.withQuery(query());
+    }
 }

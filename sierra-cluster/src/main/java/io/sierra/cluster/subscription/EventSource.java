@@ -6,6 +6,7 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 
 /** A partition or stream with its read position. Catch-up and live reads use the same code. */
@@ -32,6 +33,11 @@ abstract sealed class EventSource permits PartitionSource, StreamSource {
      */
     abstract boolean read(EventReader reader, EventVisitor visitor) throws IOException;
 
+    /** Returns a visitor with which a read moves the position past the events outside a query. */
+    EventVisitor selecting(IndexQuery query, EventVisitor visitor) {
+        return visitor;
+    }
+
     /** Like {@link #read}, but also moves the position past trailing expired events. */
     boolean readToEnd(EventReader reader, EventVisitor visitor) throws IOException {
         return read(reader, visitor); // in a partition, a tombstone always follows expired events
@@ -41,7 +47,8 @@ abstract sealed class EventSource permits PartitionSource, StreamSource {
      * Like {@link #read}, but for one page of the events that match a selection. Unless the visitor
      * stops early, the position moves past all examined events.
      */
-    final boolean readSelected(EventReader reader, EventSelection selection, EventVisitor visitor)
+    final boolean readSelected(
+            EventReader reader, EventSelection selection, IndexQuery query, EventVisitor visitor)
             throws IOException {
         long watermark = reader.watermark(partitionId);
         ScanRange rest =
@@ -52,10 +59,12 @@ abstract sealed class EventSource permits PartitionSource, StreamSource {
                         reader,
                         rest,
                         watermark,
-                        event -> {
-                            hasEnough[0] = !visitor.onEvent(event);
-                            return !hasEnough[0];
-                        });
+                        selecting(
+                                query,
+                                event -> {
+                                    hasEnough[0] = !visitor.onEvent(event);
+                                    return !hasEnough[0];
+                                }));
         if (hasEnough[0]) {
             return true;
         }

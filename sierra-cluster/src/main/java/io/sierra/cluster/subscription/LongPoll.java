@@ -217,8 +217,11 @@ public final class LongPoll implements PollControl {
                 }
                 hasMore =
                         selection.isEverything()
-                                ? watched.source.read(reader, this::onEvent)
-                                : watched.source.readSelected(reader, selection, this::onEvent);
+                                ? watched.source.read(
+                                        reader,
+                                        watched.source.selecting(filter.query(), this::onEvent))
+                                : watched.source.readSelected(
+                                        reader, selection, filter.query(), this::onEvent);
             } catch (SharedThreads.InArchiveException e) {
                 if (full || taken == count) {
                     return true; // the read was only checking for more events

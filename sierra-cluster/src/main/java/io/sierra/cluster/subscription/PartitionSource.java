@@ -5,6 +5,8 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +51,29 @@ final class PartitionSource extends EventSource {
         return next < watermark
                 && reader.scanPartition(
                         partitionId(), next, watermark - 1, Long.MAX_VALUE, watermark, visitor);
+    }
+
+    @Override
+    EventVisitor selecting(IndexQuery query, EventVisitor visitor) {
+        return query.isAll()
+                ? visitor
+                : new SelectiveVisitor() {
+                    @Override
+                    public IndexQuery query() {
+                        return query;
+                    }
+
+                    @Override
+                    public boolean onSkipped(long first, long end) {
+                        next = end;
+                        return true;
+                    }
+
+                    @Override
+                    public boolean onEvent(EventView event) {
+                        return visitor.onEvent(event);
+                    }
+                };
     }
 
     @Override

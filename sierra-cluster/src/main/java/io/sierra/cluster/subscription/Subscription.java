@@ -475,7 +475,9 @@ public final class Subscription implements Feed {
             }
             boolean more;
             try {
-                more = source.readToEnd(reader, visitor);
+                long before = source.position();
+                more = source.readToEnd(reader, source.selecting(filter.query(), visitor));
+                moved |= source instanceof PartitionSource && source.position() != before;
             } catch (SharedThreads.InArchiveException e) {
                 sources.queue(watched);
                 full = false; // the end of this run flushes

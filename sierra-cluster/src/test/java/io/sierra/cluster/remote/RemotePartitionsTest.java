@@ -28,6 +28,7 @@ import io.sierra.storage.read.StoredBytes;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
 import io.sierra.storage.read.internal.PartitionScan;
+import io.sierra.storage.selection.internal.IndexQuery;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -512,7 +513,7 @@ final class RemotePartitionsTest {
 
     private List<Long> readPrefetched(long first, long last, long end) throws IOException {
         EventReader batching = reader().batching();
-        batching.prefetch(Stream.of(PartitionScan.of(partitionId, 0, end)), 10);
+        batching.prefetch(Stream.of(PartitionScan.of(partitionId, 0, end)), 10, IndexQuery.ALL);
         List<Long> sequences = new ArrayList<>();
         assertThat(
                         batching.scanPartition(
@@ -545,7 +546,8 @@ final class RemotePartitionsTest {
         batching.prefetch(
                 IntStream.range(0, ends.length)
                         .mapToObj(id -> PartitionScan.of(id, ends[id] - 3, ends[id])),
-                12);
+                12,
+                IndexQuery.ALL);
         for (int id = 0; id < ends.length; id++) {
             List<Long> sequences = new ArrayList<>();
             batching.scanPartition(

@@ -155,6 +155,15 @@ public enum SystemStreamKind {
                 : null;
     }
 
+    /**
+     * Returns true for a stream of users, policies or checkpoints. Unlike the records that
+     * subscriptions omit, these records share no transaction with application events.
+     */
+    public static boolean isState(byte[] stream, int lengthBytes) {
+        SystemStreamKind kind = of(stream, lengthBytes);
+        return Reader.FEED.omits(kind) && !Reader.SUBSCRIPTION.omits(kind);
+    }
+
     /** Returns the stream id, or the prefix of the ids, which ends with a hyphen. */
     public String id() {
         return id;

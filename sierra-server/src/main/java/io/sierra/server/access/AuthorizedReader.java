@@ -19,6 +19,8 @@ import io.sierra.storage.read.ReadHint;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
+import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -164,8 +166,7 @@ public final class AuthorizedReader implements EventReader {
                     new AuthorizedEventSearch(user, selection.text(), count, visitor));
         }
         FilteredScan scan = new FilteredScan(count, visitor);
-        long next =
-                reader.scanPartition(partitionId, range, Long.MAX_VALUE, watermark, scan::onEvent);
+        long next = reader.scanPartition(partitionId, range, Long.MAX_VALUE, watermark, scan);
         scan.throwIfAborted();
         return next;
     }
@@ -240,7 +241,7 @@ public final class AuthorizedReader implements EventReader {
         }
     }
 
-    private final class FilteredScan {
+    private final class FilteredScan implements SelectiveVisitor {
         private final StreamNameBuffer name = new StreamNameBuffer();
         private final EventVisitor visitor;
         private final boolean hasOwnThread = LongRead.hasOwnThread();
@@ -261,7 +262,19 @@ public final class AuthorizedReader implements EventReader {
             }
         }
 
-        boolean onEvent(EventView event) {
+        @Override
+        public IndexQuery query() {
+            return SelectiveVisitor.queryOf(visitor);
+        }
+
+        @Override
+        public boolean onSkipped(long first, long end) {
+            return !(visitor instanceof SelectiveVisitor selective)
+                    || selective.onSkipped(first, end);
+        }
+
+        @Override
+        public boolean onEvent(EventView event) {
             if (!name.isVisibleTo(user, event)) {
                 consecutiveHidden++;
                 isAborted =

@@ -265,9 +265,7 @@ public final class ClientAccess {
             return filter;
         }
         EventFilter visible = AuthorizedReader.filter(known);
-        return filter == EventFilter.ALL
-                ? visible
-                : event -> filter.matches(event) && visible.matches(event);
+        return filter == EventFilter.ALL ? visible : filter.and(visible);
     }
 
     /** Returns true if the client may subscribe to all channels or patterns in the request. */

@@ -103,7 +103,7 @@ record FilterHistory(
     }
 
     private static boolean selects(Group.Filter filter, EventView event) {
-        return streamIdOf(event).toString().startsWith(filter.streamPrefix())
+        return filter.prefixes().match(streamIdOf(event).toString())
                 && (filter.names().isEmpty()
                         || filter.names().contains(new String(event.storedName(), UTF_8)));
     }

@@ -1,5 +1,7 @@
 package io.sierra.server.groups;
 
+import io.sierra.protocol.internal.Internal;
+import io.sierra.protocol.internal.StreamPrefixes;
 import io.sierra.server.groups.internal.Receipt;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -42,15 +44,24 @@ public record Group(
         List<Share> partitions,
         @Nullable Timeout lastTimeout,
         int maxDeliveries) {
-    /** Selects a group's events by sorted names and by stream prefix. Empty selects all. */
+    /**
+     * Selects a group's events by sorted names and by stream prefix. Empty selects all. Several
+     * prefixes are joined by an unpaired surrogate.
+     */
     public record Filter(List<String> names, String streamPrefix) {
+        /** Returns the prefixes, of which an EFEED group may have several. */
+        @Internal
+        public StreamPrefixes prefixes() {
+            return StreamPrefixes.split(streamPrefix);
+        }
+
         /** Describes the filter in an error message. */
         @Override
         public String toString() {
             return (names.isEmpty() ? "all names" : "the names " + String.join(", ", names))
                     + (streamPrefix.isEmpty()
                             ? " in all streams"
-                            : " with the stream prefix " + streamPrefix);
+                            : " with the stream prefix " + prefixes());
         }
     }
 

@@ -40,7 +40,10 @@ final class GroupMemory {
     }
 
     static long memberBytes(GroupMember member) {
-        long bytes = (long) MEMBER_BYTES + member.name().length();
+        long bytes =
+                (long) MEMBER_BYTES
+                        + member.name().length()
+                        + (long) NAME_COPIES * member.filter().streamPrefix().length();
         if (member instanceof NamedMember named) {
             bytes += named.extraBytes();
         }

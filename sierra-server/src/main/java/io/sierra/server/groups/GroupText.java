@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.sierra.protocol.internal.Internal;
+import io.sierra.protocol.internal.StreamPrefixes;
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.Group.Hang;
 import io.sierra.server.groups.Group.Member;
@@ -101,7 +102,11 @@ public final class GroupText {
         ObjectNode root = MAPPER.createObjectNode();
         ArrayNode names = root.putArray("names");
         group.filter().names().forEach(names::add);
-        root.put("prefix", group.filter().streamPrefix());
+        StreamPrefixes prefixes = group.filter().prefixes();
+        root.put("prefix", prefixes.common());
+        if (!prefixes.isSingle()) {
+            prefixes.each().forEach(root.putArray("prefixes")::add);
+        }
         root.put("generation", group.generation());
         ArrayNode members = root.putArray("members");
         List<UUID> ids = new ArrayList<>();
@@ -279,7 +284,13 @@ public final class GroupText {
                             partitions.get(id).owner(),
                             asideOf(aside)));
         }
-        Filter filter = new Filter(names, root.path("prefix").asText());
+        List<String> prefixes = root.path("prefixes").valueStream().map(JsonNode::asText).toList();
+        Filter filter =
+                new Filter(
+                        names,
+                        prefixes.isEmpty()
+                                ? root.path("prefix").asText()
+                                : new StreamPrefixes(prefixes).joined());
         JsonNode timeout = root.path("timeout");
         return new Group(
                 filter,

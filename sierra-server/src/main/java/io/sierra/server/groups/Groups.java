@@ -134,6 +134,9 @@ public final class Groups implements AutoCloseable {
         if (!member.filterOptions().equals(FilterOptions.NONE)) {
             require(Capability.GROUP_OPTIONS, "FILTERVERSION or ERASURES");
         }
+        if (!member.filter().prefixes().isSingle()) {
+            require(Capability.SEVERAL_PREFIXES, "a second STREAMPREFIX");
+        }
         if (member instanceof NamedMember named && !named.rejections().isEmpty()) {
             require(Capability.REJECTIONS, "REJECT");
         }

@@ -315,7 +315,7 @@ final class LocalGroupCoordinator {
         for (RejectedEvent each : rejected) {
             Unacknowledged.Event event = each.event();
             if (event != null
-                    && !event.stream().startsWith(group.filter().streamPrefix())
+                    && !group.filter().prefixes().match(event.stream())
                     && SystemStreamKind.of(event.stream()) != SystemStreamKind.ERASED) {
                 throw new GroupException(new Failure.InvalidArgument(each.request().notInPage()));
             }

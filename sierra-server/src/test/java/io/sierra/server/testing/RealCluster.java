@@ -58,6 +58,10 @@ public final class RealCluster implements AutoCloseable {
     /** Wraps the disk of each node that starts from now on, given the node's index. */
     public BiFunction<Integer, Device, Device> disk = (_, device) -> device;
 
+    /** The store options of the nodes that start from now on. */
+    public StoreOptions store =
+            StoreOptions.defaults().withPartitioning(8, 2).withSegmentSizeBytes(1 << 20);
+
     private record Running(LocalNode node, SierraServer server) {}
 
     /** Prepares {@code count} nodes under {@code directory}, without starting them. */
@@ -91,8 +95,6 @@ public final class RealCluster implements AutoCloseable {
      * index}.
      */
     public void start(int index, int nodeIndex, int nodeCount) throws IOException {
-        StoreOptions store =
-                StoreOptions.defaults().withPartitioning(8, 2).withSegmentSizeBytes(1 << 20);
         String[] address = addresses.get(index).split(":", -1);
         ClusterOptions cluster =
                 new ClusterOptions(

@@ -11,6 +11,8 @@ import io.sierra.storage.internal.HeapPlan;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.FrameCursor;
+import io.sierra.storage.selection.internal.SelectionBuilder;
+import io.sierra.storage.selection.internal.SelectionIndex;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -58,6 +60,7 @@ final class CatalogueMaintainer implements AutoCloseable {
     private final ExpiryDeltaStore expired;
     private final BackgroundTask buildTask;
     private final MergeLanes lanes;
+    private final SelectionMaintainer selections;
 
     /** The end of the index tables when the catalogue last caught up with them. */
     @Published private volatile BucketIndex.TablesEnd caughtUpTo = NOTHING;
@@ -90,6 +93,7 @@ final class CatalogueMaintainer implements AutoCloseable {
         this.index = index;
         this.reader = reader;
         this.files = files;
+        selections = new SelectionMaintainer(device, storeId, bucketId, index, reader, files);
         String name = "the stream list of bucket " + bucketId;
         IndexOptions options = index.options();
         buildTask =
@@ -97,6 +101,10 @@ final class CatalogueMaintainer implements AutoCloseable {
         lanes = index.lanesFor(name, new MergeableFiles());
         index.onSealed(buildTask::request);
         buildTask.request();
+    }
+
+    SelectionIndex selections() {
+        return selections.selections();
     }
 
     /** Drops a file that a read found corrupt, and schedules its rebuild. */
@@ -140,6 +148,7 @@ final class CatalogueMaintainer implements AutoCloseable {
     }
 
     private boolean runStep() throws IOException {
+        selections.request(); // runs after this step
         boolean hasMore = buildNextFile();
         return compact() || hasMore;
     }
@@ -209,14 +218,16 @@ final class CatalogueMaintainer implements AutoCloseable {
         SegmentRowScanner scanner = new SegmentRowScanner(segment, buildTask::isClosed);
         if (place.part() < MAX_PARTS)
             scanner.limitTo(HeapPlan.CURRENT.heapBytes() / HEAP_BYTES_PER_EVENT);
+        SelectionBuilder events = new SelectionBuilder();
         EventRowAggregator rows;
         try (FrameCursor cursor = reader.cursor()) {
-            rows = scanner.read(frames, cursor);
+            rows = scanner.read(frames, cursor, events);
         }
         CatalogueFileId id =
                 idOf(new SegmentRange(segment, segment))
                         .ofPart(place.part(), isLast && !scanner.isCutShort());
         if (id.isPart()) files.deletePartsFrom(place);
+        selections.add(id, events);
         writeRows(place, id, rows, pace);
         return !scanner.isCutShort();
     }
@@ -312,6 +323,7 @@ final class CatalogueMaintainer implements AutoCloseable {
     @Override
     public void close() {
         buildTask.stop();
+        selections.close();
         lanes.close();
         buildTask.close();
     }

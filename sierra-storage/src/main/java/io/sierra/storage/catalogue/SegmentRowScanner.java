@@ -5,6 +5,7 @@ import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.selection.internal.SelectionBuilder;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -44,7 +45,8 @@ final class SegmentRowScanner {
      * Builds the rows of the committed frames at the given ascending locations. Corrupt frames are
      * skipped: their events are unreadable until a repair, which also rebuilds the catalogue.
      */
-    EventRowAggregator read(long[] locations, FrameCursor cursor) throws IOException {
+    EventRowAggregator read(long[] locations, FrameCursor cursor, SelectionBuilder selections)
+            throws IOException {
         forEachFrame(
                 locations,
                 cursor,
@@ -62,6 +64,7 @@ final class SegmentRowScanner {
                             rows.addExpired(segment, partitionId, 1, frame.partitionSequence() + 1);
                         else rows.add(cursor);
                     }
+                    selections.add(frame);
                 });
         rows.addSegment(segment);
         return rows;
@@ -101,7 +104,7 @@ final class SegmentRowScanner {
         return count[0];
     }
 
-    private void forEachFrame(long[] locations, FrameCursor cursor, Consumer<FrameReader> visitor)
+    void forEachFrame(long[] locations, FrameCursor cursor, Consumer<FrameReader> visitor)
             throws IOException {
         cursor.setSequential(true, /* isBackwards= */ false);
         for (int i = 0; i < locations.length; i++) {

@@ -4,6 +4,8 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.storage.internal.SnapshotStreamNaming;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
@@ -262,6 +264,18 @@ public record Erasure(
                         /* firstSequence= */ 0,
                         trim.snapshotsEnd() - 1,
                         expiry));
+    }
+
+    /**
+     * Returns true if this trim removes only the server's records. The server removes deadline
+     * records by prefix; a single such stream can be an application's.
+     */
+    @Internal
+    public boolean isBookkeeping() {
+        return expiry instanceof Expiry.Prefix prefix
+                ? SystemStreamKind.of(prefix.prefix()) == SystemStreamKind.DEADLINE
+                : SystemStreamKind.Reader.FEED.omits(
+                        SystemStreamKind.ofReserved(streamId.toString()));
     }
 
     /** Returns true if this tombstone may cover events of the stream. */

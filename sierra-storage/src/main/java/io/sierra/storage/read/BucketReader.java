@@ -15,6 +15,7 @@ import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.read.internal.CacheFill;
 import io.sierra.storage.read.internal.ReadCache;
+import io.sierra.storage.read.internal.SelectiveVisitor;
 import io.sierra.storage.read.internal.TombstoneIndex;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameKind;
@@ -22,7 +23,10 @@ import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.LostEntries;
 import io.sierra.storage.segment.LostRange;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.selection.internal.SelectionIndex;
 import java.io.IOException;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
@@ -42,6 +46,7 @@ public final class BucketReader {
     private final SegmentTimes times = new SegmentTimes();
     private final StreamTimes streamTimes = new StreamTimes();
     private final ReadCache cache;
+    private final TombstoneRangeCache tombstoneRanges;
     @Published private volatile StreamLister lister = StreamLister.NONE;
     @Published private volatile ArchivedFrames archived = ArchivedFrames.NONE;
 
@@ -64,6 +69,7 @@ public final class BucketReader {
         this.index = index;
         this.erasures = erasures;
         this.cache = new ReadCache(erasures);
+        this.tombstoneRanges = new TombstoneRangeCache(index, this::cursor);
         this.offlineReason = offlineReason;
         this.onCorruptFrame = onCorruptFrame;
     }
@@ -125,6 +131,12 @@ public final class BucketReader {
     /** Tells this reader which frames are in cold storage. */
     public void avoid(ArchivedFrames frames) {
         archived = frames;
+    }
+
+    /** Returns true if a segment is in cold storage. */
+    @Internal
+    public boolean isArchived(int segment) {
+        return archived.areIn(segment);
     }
 
     /** Opens a cursor for the bucket thread, which throws instead of waiting for cold storage. */
@@ -340,12 +352,26 @@ public final class BucketReader {
             throws IOException {
         try (FrameCursor cursor = cursor().asOf(watermark)) {
             ScanRange bounded = range.upTo(watermark - 1);
-            return visit(
+            PartitionScanner scanner =
                     new PartitionScanner(
-                            index, times, cursor, partitionId, offlineReason, bounded, count),
-                    count,
-                    visitor);
+                            index, times, cursor, partitionId, offlineReason, bounded, count);
+            return visit(indexed(scanner, count, visitor), count, visitor);
         }
+    }
+
+    /** Makes a scan use the selection index, if the scan or its visitor selects events. */
+    private EventScanner indexed(PartitionScanner scanner, long count, EventVisitor visitor) {
+        List<byte[]> names = scanner.range.selection().names();
+        IndexQuery query = SelectiveVisitor.queryOf(visitor).withNames(names);
+        SelectionIndex selections = lister.selections();
+        if (query.isAll()
+                || selections == null
+                || offlineReason.apply(scanner.partitionId) != null) {
+            return scanner;
+        }
+        IndexedScanner.Context context =
+                new IndexedScanner.Context(selections, tombstoneRanges, archived, this::prefetch);
+        return new IndexedScanner(scanner, context, query, count, visitor);
     }
 
     ExpiredRange expiredRange(int partitionId, long first, long end) throws IOException {
@@ -380,7 +406,7 @@ public final class BucketReader {
         long skipped = 0;
         long budget = scanner.isSelective() ? ScanRange.MAX_LOOKED_AT : Long.MAX_VALUE;
         while (scanner.isInRange()) {
-            if (budget <= 0 || (left == 0 && !scanner.looksAhead())) {
+            if (budget <= 0 || scanner.isStopped() || (left == 0 && !scanner.looksAhead())) {
                 return scanner.number();
             }
             if (scanner.moveToCurrent()) {

@@ -11,6 +11,7 @@ import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.read.internal.PartitionScan;
 import io.sierra.storage.segment.LostRange;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.stream.IntStream;
@@ -92,9 +93,11 @@ public interface EventReader {
      *
      * @param events how many events the caller will probably read, in time order, beyond the first
      *     of each scan
+     * @param query the events that the scans must not skip
      */
     @Internal
-    default void prefetch(Stream<PartitionScan> scans, long events) throws IOException {}
+    default void prefetch(Stream<PartitionScan> scans, long events, IndexQuery query)
+            throws IOException {}
 
     /** Returns true if a batch supplies this sequence, so that reading ahead would gain nothing. */
     @Internal

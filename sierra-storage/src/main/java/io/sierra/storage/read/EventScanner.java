@@ -16,9 +16,9 @@ abstract class EventScanner {
     private static final int MAX_BATCH = 128;
 
     final FrameCursor cursor;
-    private final SegmentTimes times;
+    final SegmentTimes times;
     private final SelectionMatcher selector;
-    private final ScanRange range;
+    final ScanRange range;
     private final int step;
     private final boolean looksAhead;
 
@@ -33,6 +33,7 @@ abstract class EventScanner {
     private int requestedEnd;
 
     private long number;
+    private boolean isStopped;
 
     /** The segment whose time range was last checked, cached because events cluster by segment. */
     private int checkedSegment = -1;
@@ -81,8 +82,26 @@ abstract class EventScanner {
     /**
      * Returns {@code wanted}, or a later number if all events before that are known not to match.
      */
-    long skipUnselected(long wanted) {
+    long skipUnselected(long wanted) throws IOException {
         return wanted;
+    }
+
+    /** Returns how many further numbers the scan may visit directly after the current number. */
+    long distanceToLast() {
+        return isBackwards() ? number - range.first() : range.last() - number;
+    }
+
+    void setReadAhead(boolean isSequential) {
+        cursor.setSequential(isSequential, isBackwards());
+    }
+
+    /** Ends the page before the current number. */
+    final void stop() {
+        isStopped = true;
+    }
+
+    final boolean isStopped() {
+        return isStopped;
     }
 
     final SelectionMatcher selector() {
@@ -198,8 +217,7 @@ abstract class EventScanner {
     }
 
     private void loadBatch() throws IOException {
-        long distance = isBackwards() ? number - range.first() : range.last() - number;
-        batchSize = (int) Math.min(nextBatchSize - 1, distance) + 1;
+        batchSize = (int) Math.min(nextBatchSize - 1, distanceToLast()) + 1;
         batchStart = number;
         nextBatchSize = Math.min(2 * nextBatchSize, locations.length);
         if (isBackwards()) {
@@ -209,7 +227,7 @@ abstract class EventScanner {
             locate(number, locations, batchSize);
         }
         boolean isSequential = isSequential(locations, batchSize);
-        cursor.setSequential(isSequential, isBackwards());
+        setReadAhead(isSequential);
         requestedEnd = isSequential ? batchSize : 0;
     }
 

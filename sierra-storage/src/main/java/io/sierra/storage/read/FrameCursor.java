@@ -119,6 +119,9 @@ public final class FrameCursor implements EventView, AutoCloseable {
     /** Turns read-ahead on or off. Read-ahead suits a caller that visits most pages in order. */
     @Internal
     public void setSequential(boolean sequential, boolean isBackwards) {
+        if (sequential == isSequential && isBackwards == readsBackwards) {
+            return;
+        }
         isSequential = sequential;
         readsBackwards = isBackwards;
         if (frame != null) {

@@ -8,9 +8,9 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Scans the events of a partition. */
-final class PartitionScanner extends EventScanner {
+class PartitionScanner extends EventScanner {
     private final BucketIndex index;
-    private final int partitionId;
+    final int partitionId;
     private final IntFunction<@Nullable String> offlineReason;
 
     PartitionScanner(
@@ -25,6 +25,18 @@ final class PartitionScanner extends EventScanner {
         this.index = index;
         this.partitionId = partitionId;
         this.offlineReason = offlineReason;
+    }
+
+    /** Creates a scanner for another range, which shares the cursor of {@code other}. */
+    PartitionScanner(PartitionScanner other, ScanRange range, long count) {
+        this(
+                other.index,
+                other.times,
+                other.cursor,
+                other.partitionId,
+                other.offlineReason,
+                range,
+                count);
     }
 
     @Override

@@ -3,6 +3,8 @@ package io.sierra.storage.read;
 import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
+import io.sierra.storage.selection.internal.SelectionIndex;
 import java.io.IOException;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +41,12 @@ public interface StreamLister {
     default EventCounts count(byte[] prefix, IntPredicate partitions) throws IOException {
         throw new IOException(
                 "this reader cannot count events: it has no access to a stream catalogue");
+    }
+
+    /** Returns the index of event names and stream categories, or null if there is none. */
+    @Internal
+    default @Nullable SelectionIndex selections() {
+        return null;
     }
 
     /** Returns a stream's partition key if it is listed with this last version, or else null. */

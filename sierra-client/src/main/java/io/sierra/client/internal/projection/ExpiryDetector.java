@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.client.internal.codec.MetadataJsonCodec;
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.internal.StreamPrefixes;
 import io.sierra.protocol.internal.SystemStreamKind;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -25,7 +26,7 @@ final class ExpiryDetector {
     private static final int MAX_AHEAD = 1_000;
 
     private final Tombstones tombstones;
-    private final String prefix;
+    private final StreamPrefixes prefixes;
 
     /** The expired ranges that the subscription has not reached, by their first sequence. */
     private final NavigableMap<Long, Expiry> ahead = new TreeMap<>();
@@ -55,9 +56,9 @@ final class ExpiryDetector {
                 throws InterruptedException, ExecutionException, TimeoutException;
     }
 
-    ExpiryDetector(Tombstones tombstones, String prefix, long start) {
+    ExpiryDetector(Tombstones tombstones, StreamPrefixes prefixes, long start) {
         this.tombstones = tombstones;
-        this.prefix = prefix;
+        this.prefixes = prefixes;
         this.unread = start;
     }
 
@@ -96,7 +97,9 @@ final class ExpiryDetector {
             expiry = new Expiry(last, first >= position ? versions : 1, "stream " + stream);
             first = last; // other streams have events in between
         } else if (tombstone.name().equals("PrefixExpired")
-                && overlaps(streams, fields.getOrDefault("except", ""))) {
+                && prefixes.each().stream()
+                        .anyMatch(prefix ->
+                                overlaps(prefix, streams, fields.getOrDefault("except", "")))) {
             expiry = new Expiry(last, 1, "streams " + streams + "*");
         } else {
             return;
@@ -117,7 +120,7 @@ final class ExpiryDetector {
      * prefix is an application's.
      */
     private boolean isSelected(String stream) {
-        return stream.startsWith(prefix)
+        return prefixes.match(stream)
                 && SystemStreamKind.ofReserved(stream) == null
                 && !stream.endsWith("~");
     }
@@ -126,7 +129,7 @@ final class ExpiryDetector {
      * Returns true if a retention policy may cover a selected stream. No policy covers a stream
      * that begins with {@code $}, and such a prefix in a tombstone removes only deadline records.
      */
-    private boolean overlaps(String streams, String exceptions) {
+    private static boolean overlaps(String prefix, String streams, String exceptions) {
         return !streams.startsWith("$")
                 && !prefix.startsWith("$")
                 && (streams.startsWith(prefix) || prefix.startsWith(streams))

@@ -4,26 +4,39 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.client.internal.codec.SystemRecords;
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.internal.StreamPrefixes;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The events that one application release of a processor handles.
  *
- * @param prefix the prefix of stream ids; empty for all streams
  * @param versions the newest schema version by event name; empty for all names and versions
  */
-public record HandledEvents(String prefix, Map<String, Integer> versions) {
+public record HandledEvents(StreamPrefixes prefixes, Map<String, Integer> versions) {
+    HandledEvents(String prefix, Map<String, Integer> versions) {
+        this(StreamPrefixes.of(prefix), versions);
+    }
+
+    /**
+     * Returns one selection for each prefix, which is how clients before 0.6.0 see this selection.
+     */
+    Stream<HandledEvents> byPrefix() {
+        return prefixes.each().stream().map(prefix -> new HandledEvents(prefix, versions));
+    }
+
     boolean selects(StoredEvent event) {
-        return event.stream().startsWith(prefix) && selects(event.name()) && !skips(event);
+        return prefixes.match(event.stream()) && selects(event.name()) && !skips(event);
     }
 
     /** Returns true for a system record, unless the processor is raw or names system streams. */
     boolean skips(StoredEvent event) {
-        return !versions.isEmpty() && SystemRecords.isSkipped(event, prefix);
+        return !versions.isEmpty() && SystemRecords.isSkipped(event, prefixes.each().get(0));
     }
 
     boolean selects(String name) {
@@ -32,7 +45,7 @@ public record HandledEvents(String prefix, Map<String, Integer> versions) {
 
     /** Returns true if this selection includes every event and version that {@code other} does. */
     boolean covers(HandledEvents other) {
-        if (!other.prefix.startsWith(prefix)) {
+        if (!other.prefixes.each().stream().allMatch(prefixes::match)) {
             return false;
         }
         return versions.isEmpty()
@@ -55,10 +68,30 @@ public record HandledEvents(String prefix, Map<String, Integer> versions) {
         return new HandledEvents(URLDecoder.decode(prefix, UTF_8), versions);
     }
 
-    /** Returns a line such as {@code order-* OrderPaid:1 OrderPlaced:2}, with URL-encoded names. */
+    /** Returns true if the next line has another prefix of the same selection. */
+    static boolean isContinued(String line) {
+        return line.split(" ", 2)[0].endsWith("+");
+    }
+
+    /**
+     * Returns a line such as {@code order-* OrderPaid:1 OrderPlaced:2} for each prefix, with
+     * URL-encoded names. All lines except the last have a plus instead of the asterisk.
+     */
+    Stream<String> lines() {
+        String last = prefixes.each().get(prefixes.each().size() - 1);
+        return prefixes.each().stream()
+                .map(prefix -> lineOf(prefix, prefix.equals(last) ? '*' : '+'));
+    }
+
     @Override
     public String toString() {
-        StringBuilder line = new StringBuilder(URLEncoder.encode(prefix, UTF_8)).append('*');
+        return prefixes.each().stream()
+                .map(prefix -> lineOf(prefix, '*'))
+                .collect(Collectors.joining(", "));
+    }
+
+    private String lineOf(String prefix, char end) {
+        StringBuilder line = new StringBuilder(URLEncoder.encode(prefix, UTF_8)).append(end);
         new TreeMap<>(versions)
                 .forEach((name, version) ->
                         line.append(' ')

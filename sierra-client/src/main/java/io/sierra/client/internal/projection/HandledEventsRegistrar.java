@@ -163,7 +163,7 @@ public final class HandledEventsRegistrar {
             throws Exception {
         List<String> names =
                 own.versions().keySet().stream()
-                        .filter(name -> !present.wasSelected(own.prefix(), name))
+                        .filter(name -> !present.wasSelected(own.prefixes(), name))
                         .toList();
         boolean hasOnlyNewVersions = names.isEmpty() && !own.versions().isEmpty();
         Map<Integer, Long> ends = hasOnlyNewVersions ? Map.of() : settledPositions();
@@ -182,13 +182,13 @@ public final class HandledEventsRegistrar {
                 event -> {
                     if (event.sequence() < ends.getOrDefault(event.partition(), 0L)
                             && !event.isErased()
-                            && !own.skips(event)
+                            && own.selects(event)
                             && !present.wasSelected(event)
                             && missed.size() < enough) {
                         missed.add(withoutContents(event));
                     }
                 };
-        SubscriptionFilter scope = new SubscriptionFilter(null, 0, own.prefix(), ends.keySet());
+        SubscriptionFilter scope = new SubscriptionFilter(null, 0, own.prefixes(), ends.keySet());
         try (SubscriptionRunner search =
                 new SubscriptionRunner(
                                 /* name= */ "",

@@ -489,7 +489,7 @@ public final class ProcessorRunner extends SubscriptionTask {
                             /* name= */ "",
                             context,
                             registration.history,
-                            new SubscriptionFilter(null, 0, selections.prefix(), start.keySet()),
+                            new SubscriptionFilter(null, 0, selections.prefixes(), start.keySet()),
                             selections.names(),
                             new Positions(new AnchoredPositions(start)),
                             this::onEvent,

@@ -271,7 +271,7 @@ public abstract class ProcessorWorker<E> {
         return new ExpiryDetector(
                 (start, visitor) ->
                         lookup.scanTombstones(partition, start, timeoutMillis.getAsLong(), visitor),
-                selection.prefix(),
+                selection.prefixes(),
                 position);
     }
 

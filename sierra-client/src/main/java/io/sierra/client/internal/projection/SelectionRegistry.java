@@ -2,6 +2,7 @@ package io.sierra.client.internal.projection;
 
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.internal.StreamPrefixes;
 import io.sierra.protocol.internal.SystemStreamKind.Reader;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +35,8 @@ public record SelectionRegistry(
 
     /** Returns true if a checked selection covers {@code release}, so that it may handle events. */
     boolean allows(HandledEvents release) {
-        return checked.stream().anyMatch(other -> other.covers(release));
+        return release.byPrefix()
+                .allMatch(part -> checked.stream().anyMatch(other -> other.covers(part)));
     }
 
     /** Returns true if a checked selection covers {@code release} and selects more. */
@@ -47,7 +49,12 @@ public record SelectionRegistry(
     }
 
     SelectionRegistry withoutUnchecked(HandledEvents release) {
-        return next(checked.stream(), unchecked.stream().filter(other -> !other.equals(release)));
+        return next(
+                checked.stream(),
+                unchecked.stream()
+                        .filter(other ->
+                                !other.equals(release)
+                                        && release.byPrefix().noneMatch(other::equals)));
     }
 
     /** Adds a checked selection, replacing the selections that it covers. */
@@ -95,7 +102,7 @@ public record SelectionRegistry(
     private boolean isDelivered(StoredEvent event) {
         return select(event)
                 && !event.isErased()
-                && (prefix().startsWith("$") || !Reader.FEED.omits(event.stream()));
+                && (prefixes().common().startsWith("$") || !Reader.FEED.omits(event.stream()));
     }
 
     /** Returns true if a checked selection has the event, so no checkpoint has skipped it. */
@@ -103,23 +110,26 @@ public record SelectionRegistry(
         return checked.stream().anyMatch(selection -> selection.selects(event));
     }
 
-    /** Returns true if a checked selection has all events of this name and stream prefix. */
-    boolean wasSelected(String prefix, String name) {
-        return checked.stream()
-                .anyMatch(other -> prefix.startsWith(other.prefix()) && other.selects(name));
+    /** Returns true if a checked selection has all events of this name and these prefixes. */
+    boolean wasSelected(StreamPrefixes prefixes, String name) {
+        return prefixes.each().stream()
+                .allMatch(prefix ->
+                        checked.stream()
+                                .anyMatch(other ->
+                                        other.prefixes().match(prefix) && other.selects(name)));
     }
 
-    /** Returns the longest prefix that all selected stream ids share. */
-    String prefix() {
-        return all().map(HandledEvents::prefix).reduce(SelectionRegistry::commonPrefix).orElse("");
-    }
-
-    private static String commonPrefix(String one, String other) {
-        String common = one;
-        while (!other.startsWith(common)) {
-            common = common.substring(0, common.offsetByCodePoints(common.length(), -1));
-        }
-        return common;
+    /**
+     * Returns prefixes that cover all selections. System streams need a prefix that all selections
+     * share.
+     */
+    StreamPrefixes prefixes() {
+        StreamPrefixes union =
+                new StreamPrefixes(
+                        all().flatMap(selection -> selection.prefixes().each().stream()).toList());
+        return union.each().stream().anyMatch(prefix -> prefix.startsWith("$"))
+                ? StreamPrefixes.of(union.common())
+                : union;
     }
 
     /** Returns the names of all selected events, or an empty list if every name is selected. */
@@ -138,22 +148,31 @@ public record SelectionRegistry(
         }
         List<HandledEvents> checked = new ArrayList<>();
         List<HandledEvents> unchecked = new ArrayList<>();
+        List<String> prefixes = new ArrayList<>();
         for (String line : lines.subList(1, lines.size())) {
-            if (line.startsWith(UNCHECKED)) {
-                unchecked.add(HandledEvents.parse(line.substring(UNCHECKED.length())));
-            } else {
-                checked.add(HandledEvents.parse(line));
+            boolean isUnchecked = line.startsWith(UNCHECKED);
+            String selection = line.substring(isUnchecked ? UNCHECKED.length() : 0);
+            HandledEvents part = HandledEvents.parse(selection);
+            prefixes.addAll(part.prefixes().each());
+            if (!HandledEvents.isContinued(selection)) {
+                (isUnchecked ? unchecked : checked)
+                        .add(new HandledEvents(new StreamPrefixes(prefixes), part.versions()));
+                prefixes.clear();
             }
         }
         return new SelectionRegistry(lines.get(0), checked, unchecked);
     }
 
-    /** Returns the stored format: the revision, then one line per selection. */
+    /** Returns the stored format: the revision, then one line per prefix of each selection. */
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder(revision);
-        checked.forEach(selection -> text.append('\n').append(selection));
-        unchecked.forEach(selection -> text.append('\n').append(UNCHECKED).append(selection));
+        checked.stream()
+                .flatMap(HandledEvents::lines)
+                .forEach(line -> text.append('\n').append(line));
+        unchecked.stream()
+                .flatMap(HandledEvents::lines)
+                .forEach(line -> text.append('\n').append(UNCHECKED).append(line));
         return text.toString();
     }
 }

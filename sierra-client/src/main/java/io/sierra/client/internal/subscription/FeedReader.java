@@ -8,6 +8,7 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.internal.ErrorKinds;
 import io.sierra.protocol.internal.FeedToken;
+import io.sierra.protocol.internal.StreamPrefixes;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.util.ArrayList;
@@ -25,7 +26,7 @@ final class FeedReader {
     private final DivergenceCheck history;
     private final IdleSubscriptionCheck stalls;
     private final String name;
-    private final int filterHash;
+    private StreamPrefixes prefixes;
     private boolean isFirstPage = true;
     private long batchNanos = System.nanoTime() - MAX_BATCH_NANOS;
 
@@ -36,10 +37,7 @@ final class FeedReader {
         this.history = history;
         this.stalls = new IdleSubscriptionCheck(cursor, link.partitions());
         this.name = acceptable(name);
-        this.filterHash =
-                FeedToken.filterHashOf(
-                        link.names().stream().map(Utf8::bytes).toList(),
-                        Utf8.bytes(cursor.scope.prefix()));
+        this.prefixes = cursor.scope.prefixes();
     }
 
     /** Shortens a name and replaces its control characters, as the server requires. */
@@ -64,6 +62,12 @@ final class FeedReader {
             if (ErrorKinds.isUnknownCommand(error)) {
                 return false;
             }
+            if (error.startsWith("INVALIDARG") && !prefixes.isSingle()) {
+                prefixes =
+                        StreamPrefixes.of(
+                                prefixes.common()); // servers before 0.6.0 accept one prefix
+                return read(onAccepted);
+            }
             if (error.startsWith("DIVERGED")) {
                 throw history.diverged("has passed events that the store no longer has");
             }
@@ -80,6 +84,9 @@ final class FeedReader {
     }
 
     private List<Object> command() {
+        int filterHash =
+                FeedToken.filterHashOf(
+                        link.names().stream().map(Utf8::bytes).toList(), prefixes.hashedBytes());
         FeedToken token = FeedToken.atStart(filterHash, link.partitions().size());
         for (int partition = 0; partition < token.partitionCount(); partition++) {
             AnchoredCheckpoint checkpoint = cursor.at(partition);
@@ -87,7 +94,7 @@ final class FeedReader {
             token.hashes()[partition] = checkpoint.precedingHash();
         }
         List<Object> words = new ArrayList<>(List.of("EFEED", "AFTER", token.encode()));
-        words.addAll(link.filter());
+        words.addAll(link.filter(prefixes));
         words.addAll(List.of("NAME", name));
         if (!isFirstPage) {
             words.addAll(List.of("BLOCK", NodeLink.HEARTBEAT_MILLIS));

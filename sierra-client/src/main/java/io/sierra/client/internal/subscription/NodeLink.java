@@ -4,6 +4,7 @@ import io.sierra.client.internal.connection.ExceptionFactory;
 import io.sierra.client.internal.connection.RetryingDispatcher;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.internal.StreamPrefixes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,10 +30,10 @@ record NodeLink(
     }
 
     /** Returns the options that select streams and event names. */
-    List<Object> filter() {
+    List<Object> filter(StreamPrefixes prefixes) {
         List<Object> words = new ArrayList<>();
-        if (!cursor.scope.prefix().isEmpty()) {
-            words.addAll(List.of("STREAMPREFIX", cursor.scope.prefix()));
+        if (!prefixes.equals(StreamPrefixes.ALL)) {
+            prefixes.each().forEach(prefix -> words.addAll(List.of("STREAMPREFIX", prefix)));
         }
         if (!names.isEmpty()) {
             words.addAll(List.of("NAMES", names.size()));

@@ -7,6 +7,7 @@ import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.internal.StreamPrefixes;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -89,7 +90,7 @@ final class PushReader {
         }
         words.addAll(List.of("WINDOW", WINDOW, "WITH", "CAUGHTUP"));
         words.addAll(List.of("HEARTBEAT", NodeLink.HEARTBEAT_MILLIS));
-        words.addAll(link.filter());
+        words.addAll(link.filter(StreamPrefixes.of(link.cursor().scope.prefixes().common())));
         send(words, link::requireSuccess);
     }
 

@@ -1,5 +1,6 @@
 package io.sierra.client.internal.subscription;
 
+import io.sierra.protocol.internal.StreamPrefixes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -13,17 +14,41 @@ import org.jspecify.annotations.Nullable;
  *
  * @param stream the only stream to read; null for all streams
  * @param fromVersion the first version of {@code stream} to read
- * @param prefix the prefix of the stream ids; empty for all streams
+ * @param prefixes the subscriber must apply these too, because a server may apply only their common
+ *     prefix
  * @param partitions the partitions to read; empty for all partitions
  */
 public record SubscriptionFilter(
-        @Nullable String stream, long fromVersion, String prefix, Set<Integer> partitions) {
+        @Nullable String stream,
+        long fromVersion,
+        StreamPrefixes prefixes,
+        Set<Integer> partitions) {
+    /** Validates the prefixes that an application has passed. */
+    public static StreamPrefixes prefixesOf(String first, String... more) {
+        List<String> all = Stream.concat(Stream.of(first), Stream.of(more)).toList();
+        if (all.size() > StreamPrefixes.MAX_COUNT) {
+            throw new IllegalArgumentException(
+                    "at most "
+                            + StreamPrefixes.MAX_COUNT
+                            + " stream prefixes are allowed, but got "
+                            + all.size());
+        }
+        if (more.length > 0 && all.stream().anyMatch(prefix -> prefix.startsWith("$"))) {
+            throw new IllegalArgumentException(
+                    "a prefix that starts with $ cannot be combined with other prefixes, but got "
+                            + all);
+        }
+        return new StreamPrefixes(all);
+    }
+
     @Override
     public String toString() {
         if (stream != null) {
             return "stream " + stream;
         }
-        return prefix.isEmpty() ? "all streams" : "streams " + prefix + "*";
+        return prefixes.equals(StreamPrefixes.ALL)
+                ? "all streams"
+                : "streams " + String.join("*, ", prefixes.each()) + "*";
     }
 
     public boolean includes(int partition) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.internal.StreamPrefixes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -24,7 +25,10 @@ class ExpiryDetectorTest {
                         new byte[0],
                         json.getBytes(UTF_8));
         ExpiryDetector detector =
-                new ExpiryDetector((start, visitor) -> visitor.accept(tombstone), prefix, 0);
+                new ExpiryDetector(
+                        (start, visitor) -> visitor.accept(tombstone),
+                        StreamPrefixes.of(prefix),
+                        0);
         detector.refresh(0, 1);
         return detector;
     }
@@ -40,7 +44,8 @@ class ExpiryDetectorTest {
     @Test
     void tombstones_areReadOnceForEachBatch() throws Exception {
         List<Long> scans = new ArrayList<>();
-        ExpiryDetector detector = new ExpiryDetector((start, visitor) -> scans.add(start), "", 0);
+        ExpiryDetector detector =
+                new ExpiryDetector((start, visitor) -> scans.add(start), StreamPrefixes.ALL, 0);
         detector.refresh(0, 1);
         detector.refresh(5, 1);
         assertThat(scans).hasSize(1);

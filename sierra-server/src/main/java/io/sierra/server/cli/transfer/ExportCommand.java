@@ -150,9 +150,11 @@ final class ExportCommand extends RemoteCommand {
             }
             return scans;
         }
-        return partition == null
-                ? ExportScanSpec.ofStore(link)
-                : List.of(ExportScanSpec.ofPartition(link, partition));
+        List<ExportScanSpec> partitions =
+                partition == null
+                        ? ExportScanSpec.ofStore(link)
+                        : List.of(ExportScanSpec.ofPartition(link, partition));
+        return ExportScanSpec.withPrefix(partitions, filter.prefix(), link);
     }
 
     private DeadlineExporter deadlines(ReconnectingClient link) throws IOException {

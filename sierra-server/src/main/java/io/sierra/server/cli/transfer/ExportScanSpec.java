@@ -1,6 +1,7 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.event.internal.Deadline;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,6 +74,33 @@ record ExportScanSpec(
         return new ExportScanSpec(command, options, position, events, /* isBounded= */ true);
     }
 
+    /**
+     * Limits the scans of partitions to the streams with a prefix and to their deadline records, if
+     * the server accepts these prefixes.
+     */
+    static List<ExportScanSpec> withPrefix(
+            List<ExportScanSpec> scans, String prefix, ReconnectingClient link) throws IOException {
+        List<Object> options =
+                List.of("STREAMPREFIX", prefix, "STREAMPREFIX", Deadline.PREFIX + prefix);
+        List<ExportScanSpec> limited =
+                scans.stream()
+                        .map(scan ->
+                                new ExportScanSpec(
+                                        scan.command,
+                                        options,
+                                        scan.position,
+                                        scan.events,
+                                        scan.isBounded))
+                        .toList();
+        return prefix.isEmpty()
+                        || link.call(
+                                        limited.getFirst().eventAt(scans.getFirst().events),
+                                        "INVALIDARG")
+                                instanceof RespValue.Failed
+                ? scans
+                : limited;
+    }
+
     boolean isOfStream() {
         return command.getFirst().equals("ESCAN");
     }
@@ -86,7 +114,7 @@ record ExportScanSpec(
     List<Object> lastPosition() {
         return Stream.concat(
                         Stream.of(isOfStream() ? "ESVER" : "EPSEQ", command.getLast()),
-                        options.stream())
+                        isOfStream() ? options.stream() : Stream.empty())
                 .toList();
     }
 

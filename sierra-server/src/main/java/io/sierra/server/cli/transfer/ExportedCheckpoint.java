@@ -68,8 +68,9 @@ sealed interface ExportedCheckpoint {
 
         private static boolean selects(Group.Filter filter, String name, String idPrefix) {
             return (filter.names().isEmpty() || filter.names().contains(name))
-                    && (filter.streamPrefix().startsWith(idPrefix)
-                            || idPrefix.startsWith(filter.streamPrefix()));
+                    && filter.prefixes().each().stream()
+                            .anyMatch(prefix ->
+                                    prefix.startsWith(idPrefix) || idPrefix.startsWith(prefix));
         }
 
         @Override
@@ -115,7 +116,7 @@ sealed interface ExportedCheckpoint {
 
         private static boolean selects(String selection, String name, String idPrefix) {
             List<String> words = List.of(selection.replaceFirst("^\\? ", "").split(" ", -1));
-            String prefix = URLDecoder.decode(words.getFirst().replaceFirst("\\*$", ""), UTF_8);
+            String prefix = URLDecoder.decode(words.getFirst().replaceFirst("[*+]$", ""), UTF_8);
             String event = URLEncoder.encode(name, UTF_8) + ":";
             return (prefix.startsWith(idPrefix) || idPrefix.startsWith(prefix))
                     && (words.size() == 1

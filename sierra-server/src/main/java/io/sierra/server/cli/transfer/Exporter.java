@@ -4,7 +4,10 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.server.cli.tool.Progress;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -18,6 +21,11 @@ final class Exporter implements ScanMerger.Receiver {
     private final Progress progress;
     private long expected;
     private long read;
+
+    /** The positions that the scans have reached, which include skipped events, and their sum. */
+    private final Map<ExportScanSpec, Long> positions = new HashMap<>();
+
+    private long passed;
     private long written;
 
     Exporter(
@@ -65,7 +73,9 @@ final class Exporter implements ScanMerger.Receiver {
             }
         }
         read += page.size();
-        progress.update(read, (double) read / Math.max(read, expected));
+        long end = page.getLast().number(scan.position()) + 1;
+        passed += end - Objects.requireNonNullElse(positions.put(scan, end), 0L);
+        progress.update(read, (double) passed / Math.max(passed, expected));
         return selected;
     }
 

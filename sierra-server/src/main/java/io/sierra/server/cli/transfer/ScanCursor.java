@@ -78,16 +78,17 @@ final class ScanCursor {
         RespValue.Dictionary reply = link.call(scan.page(next, pageEvents)).asDictionary();
         List<RespValue.Dictionary> page = StreamRef.eventsOf(reply);
         hasMore = reply.get("has_more").equals(new RespValue.Bool(true));
+        if (reply.entries().get("next") instanceof RespValue.Int(long resumed)) {
+            next = resumed;
+        } else if (!page.isEmpty()) {
+            next = page.getLast().number(scan.position()) + 1;
+        } else if (hasMore) {
+            throw new IOException(
+                    "the server reports more events after position " + next + " but returns none");
+        }
         if (page.isEmpty()) {
-            if (hasMore) {
-                throw new IOException(
-                        "the server reports more events after position "
-                                + next
-                                + " but returns none");
-            }
             return;
         }
-        next = page.getLast().number(scan.position()) + 1;
         List<RespValue.Dictionary> selected = selector.select(scan, page);
         Map<Long, Integer> fractions =
                 readsFractions ? StoredFractions.of(selected, link) : Map.of();

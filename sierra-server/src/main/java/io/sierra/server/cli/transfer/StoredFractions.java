@@ -3,6 +3,7 @@ package io.sierra.server.cli.transfer;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.internal.ErrorKinds;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,6 +12,12 @@ import java.util.Map;
 final class StoredFractions {
     /** The reply of an older server to an unknown form of ECUT. */
     static final String UNSUPPORTED = "ERR syntax error";
+
+    /** The server reads all events of a range, so a wider gap starts a new range. */
+    private static final int MAX_GAP = 8;
+
+    /** The most events that the server lists for one range. */
+    private static final int MAX_RANGE = 1_000;
 
     private StoredFractions() {}
 
@@ -24,21 +31,35 @@ final class StoredFractions {
         if (page.isEmpty()) {
             return fractions;
         }
-        List<Object> command =
-                List.of(
-                        "ECUT",
-                        "FRACTIONS",
-                        page.getFirst().number("partition_id"),
-                        page.getFirst().number("partition_sequence"),
-                        page.getLast().number("partition_sequence") + 1);
-        if (link.call(command, UNSUPPORTED, ErrorKinds.UNKNOWN_COMMAND)
-                instanceof RespValue.Array(var pairs)) {
-            for (int i = 0; i + 1 < pairs.size(); i += 2) {
-                fractions.put(
-                        pairs.get(i).asNumber(), Math.toIntExact(pairs.get(i + 1).asNumber()));
+        List<List<Object>> commands = new ArrayList<>();
+        for (int i = 0; i < page.size(); i++) {
+            long first = sequenceOf(page.get(i));
+            while (i + 1 < page.size()
+                    && sequenceOf(page.get(i + 1)) - sequenceOf(page.get(i)) <= MAX_GAP
+                    && sequenceOf(page.get(i + 1)) - first < MAX_RANGE) {
+                i++;
+            }
+            commands.add(
+                    List.of(
+                            "ECUT",
+                            "FRACTIONS",
+                            page.get(i).number("partition_id"),
+                            first,
+                            sequenceOf(page.get(i)) + 1));
+        }
+        for (RespValue reply : link.callAll(commands, UNSUPPORTED, ErrorKinds.UNKNOWN_COMMAND)) {
+            if (reply instanceof RespValue.Array(var pairs)) {
+                for (int i = 0; i + 1 < pairs.size(); i += 2) {
+                    fractions.put(
+                            pairs.get(i).asNumber(), Math.toIntExact(pairs.get(i + 1).asNumber()));
+                }
             }
         }
         return fractions;
+    }
+
+    private static long sequenceOf(RespValue.Dictionary event) throws IOException {
+        return event.number("partition_sequence");
     }
 
     /** Returns false if the user lacks the permissions that {@link #of} needs. */

@@ -11,6 +11,7 @@ import io.sierra.server.connection.Request;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ReadAhead;
+import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 
 /**
@@ -38,6 +39,7 @@ public final class PartitionScanCommand implements ServerCommand {
 
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
+            boolean hasPrefixes = !scan.prefixes().isEmpty();
             scan.answer(
                     context,
                     EventView::partitionSequence,
@@ -47,9 +49,12 @@ public final class PartitionScanCommand implements ServerCommand {
                                     .scanPartition(
                                             context.partitionId(),
                                             scan.range(),
-                                            scan.count(),
+                                            hasPrefixes ? ScanRange.MAX_LOOKED_AT : scan.count(),
                                             context.watermark(),
-                                            page));
+                                            hasPrefixes
+                                                    ? new PrefixScan(
+                                                            scan.prefixes(), scan.count(), page)
+                                                    : page));
         }
     }
 }

@@ -2,8 +2,10 @@ package io.sierra.server.commands.events;
 
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.internal.StreamPrefixes;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.internal.FieldsArgument;
+import io.sierra.server.commands.internal.FilterArguments;
 import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.read.ScanRange;
 import java.util.List;
@@ -23,6 +25,7 @@ final class ScanArguments {
 
     private final Words words;
     private final boolean ofStream;
+    private final FilterArguments filter;
     private final long start;
     private final long end;
     private boolean isBackwards;
@@ -45,6 +48,7 @@ final class ScanArguments {
     ScanArguments(Words words, String positionName, boolean ofStream) {
         this.words = words;
         this.ofStream = ofStream;
+        filter = new FilterArguments(words, StreamPrefixes.MAX_COUNT);
         start = takeBound();
         end = takeBound();
         if (start == NEWEST && end == NEWEST) {
@@ -87,7 +91,8 @@ final class ScanArguments {
                         selection),
                 count == NOT_GIVEN ? DEFAULT_COUNT : count,
                 previewBytes,
-                fields);
+                fields,
+                filter.prefixes());
     }
 
     private long takeBound() {
@@ -140,8 +145,8 @@ final class ScanArguments {
             }
             Words.requireFirst(previewBytes == ScanRequest.WHOLE, "preview");
             previewBytes = (int) taken;
-        } else {
-            throw words.unexpected((ofStream ? "PARTITION_KEY, " : "") + OPTIONS);
+        } else if (ofStream || !filter.takeStreamPrefix()) {
+            throw words.unexpected((ofStream ? "PARTITION_KEY, " : "STREAMPREFIX, ") + OPTIONS);
         }
     }
 }

@@ -11,6 +11,7 @@ import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
+import java.util.List;
 import java.util.function.ToLongFunction;
 
 /**
@@ -20,8 +21,10 @@ import java.util.function.ToLongFunction;
  * @param count maximum number of events, capped at 2^63 - 1; may be 0 only without a filter
  * @param previewBytes length at which metadata and payload are truncated, or {@link #WHOLE}
  * @param fields the form of each event in the reply
+ * @param prefixes the alternative stream prefixes of an EPSCAN; empty for all streams
  */
-record ScanRequest(ScanRange range, long count, int previewBytes, EventFields fields) {
+record ScanRequest(
+        ScanRange range, long count, int previewBytes, EventFields fields, List<byte[]> prefixes) {
     /** The value of {@link #previewBytes} that disables truncation. */
     static final int WHOLE = -1;
 
@@ -29,7 +32,7 @@ record ScanRequest(ScanRange range, long count, int previewBytes, EventFields fi
     private static final int NEXT_BYTES = 32;
 
     ScanRequest {
-        if (count == 0 && !range.selection().isEverything()) {
+        if (count == 0 && !(range.selection().isEverything() && prefixes.isEmpty())) {
             // An empty page would return its own start as the next position, so clients would loop.
             throw Words.invalidArgument("number 0 must not be less than 1");
         }
@@ -67,7 +70,7 @@ record ScanRequest(ScanRange range, long count, int previewBytes, EventFields fi
             }
             long rest = pageReader.read(page);
             long next = page.cutAt() == ScanRange.NO_MORE ? rest : page.cutAt();
-            boolean includesNext = !range.selection().isEverything();
+            boolean includesNext = !range.selection().isEverything() || !prefixes.isEmpty();
             if (fields.isJson()) {
                 boolean more = next != ScanRange.NO_MORE;
                 String end = includesNext ? ",\"next\":" + (more ? next : "null") : "";

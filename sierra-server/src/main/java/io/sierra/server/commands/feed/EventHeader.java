@@ -62,11 +62,7 @@ record EventHeader(
     }
 
     private static boolean isState(EventView event) {
-        byte[] stream = streamIdBytesOf(event);
-        SystemStreamKind kind = SystemStreamKind.of(stream, stream.length);
-        // The records that subscriptions omit can share a transaction with application events.
-        return SystemStreamKind.Reader.FEED.omits(kind)
-                && !SystemStreamKind.Reader.SUBSCRIPTION.omits(kind);
+        return SystemStreamKind.isState(streamIdBytesOf(event), event.streamIdLengthBytes());
     }
 
     /** Returns the hash of the event before a position; unknown if that event has expired. */

@@ -4,9 +4,7 @@ import static io.sierra.storage.read.internal.EventViews.payloadOf;
 import static io.sierra.storage.read.internal.EventViews.tombstoneOf;
 
 import io.sierra.protocol.command.Command.Start;
-import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
@@ -73,7 +71,7 @@ final class ExpiredEventDetector {
                 partitionId,
                 first < readFrom ? first : readTo,
                 (tombstone, _) -> {
-                    if (isBookkeeping(tombstone)) {
+                    if (tombstone.isBookkeeping()) {
                         lastBookkeeping = Math.max(lastBookkeeping, tombstone.lastSequence());
                     } else {
                         add(tombstone);
@@ -110,7 +108,7 @@ final class ExpiredEventDetector {
                     id,
                     position,
                     (tombstone, payload) -> {
-                        if (!isBookkeeping(tombstone) && tombstone.firstSequence() < position) {
+                        if (!tombstone.isBookkeeping() && tombstone.firstSequence() < position) {
                             long latest = TrimTombstoneMetadata.parse(payload).latestMillis();
                             isFound[0] =
                                     latest >= millis || latest == TrimTombstoneMetadata.UNKNOWN;
@@ -119,17 +117,6 @@ final class ExpiredEventDetector {
                     });
         }
         return isFound[0];
-    }
-
-    /**
-     * The server removes deadline records by prefix; a single such stream can be an application's.
-     */
-    private static boolean isBookkeeping(Erasure tombstone) {
-        if (tombstone.expiry() instanceof Expiry.Prefix expiry) {
-            return SystemStreamKind.of(expiry.prefix()) == SystemStreamKind.DEADLINE;
-        }
-        return SystemStreamKind.Reader.FEED.omits(
-                SystemStreamKind.ofReserved(tombstone.streamId().toString()));
     }
 
     /**

@@ -9,15 +9,20 @@ import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.internal.FeedToken;
+import io.sierra.protocol.internal.StreamPrefixes;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.internal.FieldsArgument;
 import io.sierra.server.commands.internal.FilterArguments;
 import io.sierra.server.commands.internal.GroupRequests;
+import io.sierra.server.commands.internal.TrackedMember;
+import io.sierra.server.groups.Group;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.Rejection;
 import io.sierra.server.internal.PollerRegistry.MemberKey;
 import io.sierra.server.resp.internal.EventFields;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +60,7 @@ final class FeedArguments {
     private long tokenFilterVersion;
 
     FeedArguments(Words words) {
-        filter = new FilterArguments(words);
+        filter = new FilterArguments(words, StreamPrefixes.MAX_COUNT);
         while (!words.atEnd()) {
             takeOption(words);
         }
@@ -63,7 +68,7 @@ final class FeedArguments {
         if (isJson && !fields.isMap()) {
             throw Words.invalidArgument("FIELDS cannot be combined with FORMAT JSON");
         }
-        if (hasErasures && filter.streamPrefix().length == 0) {
+        if (hasErasures && filter.prefixes().isEmpty()) {
             throw Words.invalidArgument(
                     "ERASURES needs STREAMPREFIX; without a prefix, add StreamErased to NAMES");
         }
@@ -247,17 +252,25 @@ final class FeedArguments {
         return leaves;
     }
 
-    /** Returns the EPSUB with the same filter and start, which is how a group sees a member. */
+    /** Returns the closest EPSUB, which is how a group sees a member. */
     SubscribePartitions asSubscription() {
         SubscriptionOptions options =
                 new SubscriptionOptions(
                         /* caughtUp= */ false,
                         /* heartbeatMillis= */ 0,
                         filter.names(),
-                        filter.streamPrefix(),
+                        prefixes().common().getBytes(UTF_8),
                         isJson,
                         /* pushKind= */ null);
         return new SubscribePartitions(new PartitionSet.All(), Map.of(), from(), count(), options);
+    }
+
+    StreamPrefixes prefixes() {
+        return StreamPrefixes.ofUtf8(filter.prefixes());
+    }
+
+    Group.Filter groupFilter() {
+        return TrackedMember.filterOf(filter.names(), prefixes());
     }
 
     /** Returns where to start without a token. */
@@ -271,16 +284,19 @@ final class FeedArguments {
 
     /** Returns the filter, which excludes the system streams that the prefix does not name. */
     EventFilter filter() {
-        EventFilter requested = filter.filter();
-        EventFilter applicationStreams = new SystemStreamFilter(filter.streamPrefix());
-        return event -> requested.matches(event) && applicationStreams.matches(event);
+
+        EventFilter selected = filter.filter().and(new SystemStreamFilter(filter.prefixes()));
+        // The index ignores the times of state records, so a merge of these records must scan.
+        return filter.prefixes().stream()
+                        .anyMatch(prefix -> SystemStreamKind.isState(prefix, prefix.length))
+                ? selected.withQuery(IndexQuery.ALL)
+                : selected;
     }
 
     /** Adds the tombstones that ERASURES selects to a filter. */
     EventFilter withErasures(EventFilter events, Client client) {
         return hasErasures
-                ? new TombstoneIncludingFilter(
-                        events, filter.streamPrefix(), client.access().limits())
+                ? new TombstoneIncludingFilter(events, filter.prefixes(), client.access().limits())
                 : events;
     }
 
@@ -299,11 +315,11 @@ final class FeedArguments {
     }
 
     int filterHash() {
-        return filterHashOf(filter.names(), filter.streamPrefix(), hasErasures);
+        return filterHashOf(filter.names(), prefixes(), hasErasures);
     }
 
-    static int filterHashOf(List<byte[]> names, byte[] streamPrefix, boolean hasErasures) {
-        int hash = FeedToken.filterHashOf(names, streamPrefix);
+    static int filterHashOf(List<byte[]> names, StreamPrefixes prefixes, boolean hasErasures) {
+        int hash = FeedToken.filterHashOf(names, prefixes.hashedBytes());
         return hasErasures ? ~hash : hash;
     }
 

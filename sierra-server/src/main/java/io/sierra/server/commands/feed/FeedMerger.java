@@ -45,16 +45,14 @@ final class FeedMerger {
     private int skippedEvents;
     private long skippedBytes;
 
-    /** By partition id, the half-open range from the first gap of the page to its last gap. */
-    private final Map<Integer, Gaps> gaps = new HashMap<>();
-
-    private record Gaps(long first, long end) {}
+    private final PageGaps gaps;
 
     FeedMerger(EventReader reader, EventFilter filter, PageLimit limit, FeedSession session) {
         this.reader = reader;
         this.filter = filter;
         this.limit = limit;
         this.session = session;
+        this.gaps = new PageGaps(reader, session, filter.query());
     }
 
     /**
@@ -83,18 +81,7 @@ final class FeedMerger {
             token.next()[partitionId] = last.sequence() + 1;
             token.hashes()[partitionId] = last.hash();
         });
-        return new FeedPage(events, token, heads.isEmpty(), skipsExpired());
-    }
-
-    private boolean skipsExpired() throws IOException {
-        for (Map.Entry<Integer, Gaps> entry : gaps.entrySet()) {
-            Gaps range = entry.getValue();
-            if (session.detector(entry.getKey())
-                    .isMissingEvents(reader, range.first(), range.end())) {
-                return true;
-            }
-        }
-        return false;
+        return new FeedPage(events, token, heads.isEmpty(), gaps.skipsExpired());
     }
 
     private PriorityQueue<PartitionCursor> open(FeedToken start, long[] ends) throws IOException {
@@ -102,14 +89,23 @@ final class FeedMerger {
         int[] active = IntStream.range(0, next.length).filter(id -> next[id] < ends[id]).toArray();
         reader.prefetch(
                 IntStream.of(active).mapToObj(id -> PartitionScan.of(id, next[id], ends[id])),
-                limit.dividedBy(1).events());
+                limit.dividedBy(1).events(),
+                gaps.query());
         PriorityQueue<PartitionCursor> heads = new PriorityQueue<>(BY_TIME);
         for (int id : active) {
             PageLimit share = limit.dividedBy(active.length);
             PartitionLookahead lookahead = session.lookahead(id);
             requeue(
                     new PartitionCursor(
-                            id, next[id], ends[id], reader, filter, lookahead, share, copyBudget),
+                            id,
+                            next[id],
+                            ends[id],
+                            reader,
+                            filter,
+                            lookahead,
+                            share,
+                            copyBudget,
+                            gaps),
                     heads);
         }
         return heads;
@@ -130,35 +126,32 @@ final class FeedMerger {
      */
     private boolean takeTransaction(PartitionCursor cursor) throws IOException {
         int countBefore = events.size();
-        EventHeader first = Objects.requireNonNull(cursor.peek());
-        Gaps found = gaps.get(cursor.partitionId());
+        EventHeader first = Objects.requireNonNull(cursor.peek()).header();
+        PageGaps.Range found = null;
+        boolean followsSkip = false;
         boolean fits = true;
-        for (EventHeader next = first;
-                next != null && next.isInTransactionOf(first);
+        for (PartitionCursor.Step next = cursor.peek();
+                next != null && next.header().isInTransactionOf(first);
                 next = cursor.peek()) {
-            fits = tryAdd(cursor, next);
+            fits = tryAdd(cursor.partitionId(), next);
             if (!fits) {
                 break;
             }
-            if (next.sequence() != cursor.position()) {
-                found =
-                        new Gaps(
-                                found == null ? cursor.position() : found.first(), next.sequence());
-            }
+            found = PageGaps.Range.join(found, next.gaps());
+            followsSkip |= next.followsSkip();
             cursor.advance();
         }
         if (!fits && countBefore > 0) {
             events.subList(countBefore, events.size()).clear();
         } else {
             passed.put(cursor.partitionId(), Objects.requireNonNull(cursor.last()));
-            if (found != null) {
-                gaps.put(cursor.partitionId(), found);
-            }
+            gaps.onPassed(cursor.partitionId(), found, followsSkip);
         }
         return fits;
     }
 
-    private boolean tryAdd(PartitionCursor cursor, EventHeader event) {
+    private boolean tryAdd(int partitionId, PartitionCursor.Step step) {
+        EventHeader event = step.header();
         if (!event.isSelected()) {
             skippedEvents++;
             skippedBytes += event.sizeBytes();
@@ -168,8 +161,7 @@ final class FeedMerger {
         if (!events.isEmpty() && (events.size() >= limit.events() || bytes > limit.bytes())) {
             return false;
         }
-        events.add(
-                new FeedPage.Entry(cursor.partitionId(), event.sequence(), cursor.takeCopy(event)));
+        events.add(new FeedPage.Entry(partitionId, event.sequence(), step.copy()));
         return true;
     }
 }

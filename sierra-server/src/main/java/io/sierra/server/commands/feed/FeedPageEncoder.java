@@ -13,7 +13,8 @@ import io.sierra.server.resp.RespWriter;
 import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -42,7 +43,7 @@ final class FeedPageEncoder {
     private final int longFromBytes;
 
     /** The events of one partition in the page, and their encoded form. */
-    private final class Section implements EventVisitor {
+    private final class Section implements SelectiveVisitor {
         final LongArrayList sequences = new LongArrayList();
 
         /** The encoded length of each event of {@link #sequences}; 0 if it was left out. */
@@ -72,6 +73,16 @@ final class FeedPageEncoder {
                 }
                 lengths.addInt(encoded.bytes().writerIndex() - before);
             }
+            return true;
+        }
+
+        @Override
+        public IndexQuery query() {
+            return filter.query();
+        }
+
+        @Override
+        public boolean onSkipped(long first, long end) {
             return true;
         }
 

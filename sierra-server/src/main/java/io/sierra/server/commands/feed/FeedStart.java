@@ -13,6 +13,7 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.PartitionScan;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -136,7 +137,8 @@ final class FeedStart {
                 partitionIds
                         .filter(id -> next[id] > 0)
                         .mapToObj(id -> PartitionScan.of(id, next[id] - 1, next[id])),
-                /* events= */ 0);
+                /* events= */ 0,
+                IndexQuery.ALL);
     }
 
     private boolean needsVerification(int partitionId) {
@@ -165,7 +167,8 @@ final class FeedStart {
             reader.prefetch(
                     unresolved()
                             .mapToObj(id -> new PartitionScan(id, searchRange(millis), ends[id])),
-                    /* events= */ 0);
+                    /* events= */ 0,
+                    IndexQuery.ALL);
         }
         for (; resolved < token.partitionCount(); resolved++) {
             long position =

@@ -47,7 +47,9 @@ final class GroupPoll extends FeedReply {
     GroupPoll(FeedArguments arguments, Client client) {
         super(arguments, client);
         this.key = Objects.requireNonNull(arguments.member());
-        GroupRequests.requirePermissions(client, key.group(), arguments.asSubscription().options());
+        for (String prefix : arguments.prefixes().each()) {
+            GroupRequests.requirePermissions(client, key.group(), prefix.getBytes(UTF_8));
+        }
         this.groups = client.commands().groups();
         this.registry = client.frontEnd().metrics().pollers();
         this.origin = originOf(client.connection());
@@ -79,8 +81,7 @@ final class GroupPoll extends FeedReply {
         // Rejections need a join, which stores them together with the acknowledgement.
         if (arguments.rejections().isEmpty()
                 && registry.members().get(key) instanceof PollingMember known
-                && known.filter()
-                        .equals(TrackedMember.filterOf(arguments.asSubscription().options()))
+                && known.filter().equals(arguments.groupFilter())
                 && known.filterOptions().equals(arguments.filterOptions())
                 && known.tryAttach(poller, arguments.ack())) {
             join.complete(null);
@@ -192,10 +193,7 @@ final class GroupPoll extends FeedReply {
 
     private EventFilter filterOf(MemberAssignment assignment) {
         PollingMember member = Objects.requireNonNull(claim).member();
-        return event ->
-                wanted.matches(event)
-                        && assignment.shouldDeliver(event)
-                        && !member.isHandled(event);
+        return wanted.and(event -> assignment.shouldDeliver(event) && !member.isHandled(event));
     }
 
     /** Returns the available partitions of the member. Fails a final attempt if there are none. */

@@ -3,12 +3,14 @@ package io.sierra.server.commands.feed;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the event headers of one partition in batches, for one page. */
-final class PartitionCursor {
+final class PartitionCursor implements SelectiveVisitor {
     private static final int MIN_BATCH = 2;
     private static final int MAX_BATCH = 1_024;
 
@@ -22,10 +24,25 @@ final class PartitionCursor {
     private final PageLimit share;
 
     private final CopyBudget copyBudget;
-    private final ArrayDeque<EventHeader> buffer = new ArrayDeque<>();
+    private final PageGaps pageGaps;
+    private final ArrayDeque<Step> buffer = new ArrayDeque<>();
 
-    /** Copies of some of the selected events in {@link #buffer}, in the same order. */
-    private final ArrayDeque<EventCopy> copies = new ArrayDeque<>();
+    /**
+     * An event, and what lies between the previous event and this event.
+     *
+     * @param copy null if the event is not selected, or must be read again
+     * @param gaps the sequences without an event; null if there are none
+     * @param followsSkip true if the index has skipped sequences
+     */
+    record Step(
+            EventHeader header,
+            @Nullable EventCopy copy,
+            PageGaps.@Nullable Range gaps,
+            boolean followsSkip) {}
+
+    // What the read has passed since the last event in the buffer.
+    private PageGaps.@Nullable Range gaps;
+    private boolean hasSkipped;
 
     /** The first sequence that has not been read into the buffer. */
     private long unread;
@@ -49,7 +66,9 @@ final class PartitionCursor {
             EventFilter filter,
             PartitionLookahead lookahead,
             PageLimit share,
-            CopyBudget copyBudget) {
+            CopyBudget copyBudget,
+            PageGaps pageGaps) {
+        this.pageGaps = pageGaps;
         this.partitionId = partitionId;
         this.position = position;
         this.unread = position;
@@ -63,10 +82,6 @@ final class PartitionCursor {
 
     int partitionId() {
         return partitionId;
-    }
-
-    long position() {
-        return position;
     }
 
     @Nullable EventHeader last() {
@@ -83,14 +98,16 @@ final class PartitionCursor {
      * first {@link #peek}, the time may come from the cache and be too early.
      */
     boolean updateSortTime() throws IOException {
-        EventHeader head = isSortTimeCached() ? lookahead.cachedHead(position) : null;
+        EventHeader head =
+                isSortTimeCached() ? lookahead.cachedHead(position, pageGaps.orderQuery()) : null;
         if (head == null) {
-            head = peek();
+            Step next = peek();
+            if (next == null) {
+                return false;
+            }
+            head = next.header();
         }
-        if (head == null) {
-            return false;
-        }
-        lookahead.cacheHead(position, head);
+        lookahead.cacheHead(position, pageGaps.orderQuery(), head);
         sortTime = lookahead.sortTime(head, reader, end);
         return true;
     }
@@ -101,7 +118,7 @@ final class PartitionCursor {
     }
 
     /** Returns the next event without passing it, or null at the end. */
-    @Nullable EventHeader peek() throws IOException {
+    @Nullable Step peek() throws IOException {
         if (buffer.isEmpty() && unread < end) {
             long count = readCount == 0 ? share.events() + 1 : readCount / 4;
             batchBytes = 0;
@@ -115,7 +132,7 @@ final class PartitionCursor {
                                     ? 1
                                     : Math.clamp(count, MIN_BATCH, MAX_BATCH),
                             end,
-                            this::add);
+                            this);
             if (!hasMore || unread == batchEnd) {
                 unread = end;
             }
@@ -123,33 +140,46 @@ final class PartitionCursor {
         return buffer.peek();
     }
 
-    private boolean add(EventView event) {
+    @Override
+    public IndexQuery query() {
+        return pageGaps.query();
+    }
+
+    @Override
+    public boolean onSkipped(long first, long skippedEnd) {
+        addGapBefore(first);
+        unread = skippedEnd;
+        hasSkipped = true;
+        return true;
+    }
+
+    private void addGapBefore(long sequence) {
+        if (sequence > unread) {
+            gaps = PageGaps.Range.join(gaps, new PageGaps.Range(unread, sequence));
+        }
+    }
+
+    @Override
+    public boolean onEvent(EventView event) {
         EventHeader header =
                 filter.matches(event)
                         ? EventHeader.ofSelected(event, share)
                         : EventHeader.of(event);
-        buffer.add(header);
+
         EventCopy copy = header.isSelected() ? copyBudget.tryCopy(event, header.sizeBytes()) : null;
-        if (copy != null) {
-            copies.add(copy);
-        }
+        addGapBefore(header.sequence());
+        buffer.add(new Step(header, copy, gaps, hasSkipped));
+        gaps = null;
+        hasSkipped = false;
         unread = header.sequence() + 1;
         readCount++;
         batchBytes += header.sizeBytes();
         return batchBytes < share.bytes();
     }
 
-    /** Hands over the copy of the event that {@link #peek} returned, if there is one. */
-    @Nullable EventCopy takeCopy(EventHeader event) {
-        EventCopy first = copies.peek();
-        return first != null && first.partitionSequence() == event.sequence()
-                ? copies.remove()
-                : null;
-    }
-
     /** Passes the event that {@link #peek} returned. */
     void advance() {
-        last = buffer.remove();
+        last = buffer.remove().header();
         position = last.sequence() + 1;
     }
 }

@@ -1,7 +1,9 @@
 package io.sierra.server.commands.feed;
 
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -9,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 final class PartitionLookahead {
     /** How many sequences are searched for a server-assigned time: a page of the default size. */
     private static final int WINDOW = 2_048;
+
+    /** How many sequences a search may skip with the index. */
+    private static final int MAX_SKIPPED = 1 << 20;
 
     /** A search ends early after this much data, which bounds the time that a page takes. */
     private static final long MAX_SEARCH_BYTES = 4L << 20;
@@ -19,6 +24,9 @@ final class PartitionLookahead {
     private @Nullable EventHeader head;
 
     private long headPosition;
+
+    /** The query under which {@link #head} was the first event. */
+    private IndexQuery headQuery = IndexQuery.ALL;
 
     /** No event in this half-open range of sequences has a server-assigned time. */
     private long searchedFrom;
@@ -36,11 +44,12 @@ final class PartitionLookahead {
     }
 
     /** Returns the first event from a position if it is cached. The event may have expired. */
-    @Nullable EventHeader cachedHead(long position) {
-        return position == headPosition ? head : null;
+    @Nullable EventHeader cachedHead(long position, IndexQuery query) {
+        return position == headPosition && headQuery.covers(query) ? head : null;
     }
 
-    void cacheHead(long position, EventHeader event) {
+    void cacheHead(long position, IndexQuery query, EventHeader event) {
+        headQuery = query;
         headPosition = position;
         head = event;
     }
@@ -85,23 +94,55 @@ final class PartitionLookahead {
 
     /** Searches further than necessary, so that the next events need no read of their own. */
     private void search(long sequence, EventReader reader, long end) throws IOException {
-        long searchEnd = Math.min(end, sequence + WINDOW + WINDOW / 4);
-        long[] bytes = {0};
-        EventVisitor visitor =
-                event -> {
-                    EventHeader header = EventHeader.of(event);
-                    found = header.hasServerTime() ? header : null;
-                    searchedTo = header.sequence() + (found == null ? 1 : 0);
-                    bytes[0] += header.sequence() == sequence ? 0 : header.sizeBytes();
-                    return found == null && bytes[0] < MAX_SEARCH_BYTES;
-                };
+        Search search = new Search(sequence, Math.min(end, sequence + WINDOW + WINDOW / 4));
         var _ =
                 reader.scanPartition(
-                        partitionId, searchedTo, searchEnd - 1, Long.MAX_VALUE, end, visitor);
-        if (bytes[0] >= MAX_SEARCH_BYTES) {
+                        partitionId,
+                        searchedTo,
+                        Math.min(end, sequence + MAX_SKIPPED) - 1,
+                        search.end - searchedTo,
+                        end,
+                        search);
+        if (search.bytes >= MAX_SEARCH_BYTES) {
             nextSearch = sequence + (searchedTo - sequence) / 2;
         } else if (found == null) {
-            searchedTo = searchEnd;
+            searchedTo = Math.max(searchedTo, search.end);
+        }
+    }
+
+    /** Searches a half-open range. Only a skip of the index extends beyond the range. */
+    private final class Search implements SelectiveVisitor {
+        final long first;
+        final long end;
+        long bytes;
+
+        Search(long first, long end) {
+            this.first = first;
+            this.end = end;
+        }
+
+        @Override
+        public IndexQuery query() {
+            return IndexQuery.SERVER_TIMES;
+        }
+
+        @Override
+        public boolean onSkipped(long firstSkipped, long skippedEnd) {
+            searchedTo = skippedEnd;
+            return searchedTo < end;
+        }
+
+        @Override
+        public boolean onEvent(EventView event) {
+            if (event.partitionSequence() >= end) {
+                searchedTo = event.partitionSequence();
+                return false;
+            }
+            EventHeader header = EventHeader.of(event);
+            found = header.hasServerTime() ? header : null;
+            searchedTo = header.sequence() + (found == null ? 1 : 0);
+            bytes += header.sequence() == first ? 0 : header.sizeBytes();
+            return found == null && bytes < MAX_SEARCH_BYTES && searchedTo < end;
         }
     }
 }

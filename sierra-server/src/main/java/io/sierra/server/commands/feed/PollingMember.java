@@ -90,7 +90,8 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         super(
                 Objects.requireNonNull(arguments.member()).group(),
                 groups,
-                arguments.asSubscription());
+                arguments.asSubscription(),
+                arguments.groupFilter());
         this.key = Objects.requireNonNull(arguments.member());
         this.id =
                 new UUID(
@@ -266,7 +267,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         int filterHash =
                 FeedArguments.filterHashOf(
                         group.filter().names().stream().map(name -> name.getBytes(UTF_8)).toList(),
-                        group.filter().streamPrefix().getBytes(UTF_8),
+                        group.filter().prefixes(),
                         options.hasErasures());
         GroupToken token = inherited;
         return token != null

@@ -5,12 +5,14 @@ import static io.sierra.storage.read.internal.EventViews.tombstoneOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.protocol.internal.StreamPrefixes;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.push.EventMatcher;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -21,23 +23,28 @@ final class TombstoneIncludingFilter implements EventFilter {
 
     private final EventFilter tombstones = EventMatcher.of(NAMES, Erasure.STREAM.utf8());
     private final EventFilter events;
-    private final String prefix;
+    private final StreamPrefixes prefixes;
 
     /** Creates the filter for a user, who needs no access to the tombstones of other streams. */
-    TombstoneIncludingFilter(EventFilter events, byte[] prefix, @Nullable User limits) {
-        if (limits != null && !limits.seesAllWith(prefix)) {
+    TombstoneIncludingFilter(EventFilter events, List<byte[]> prefixes, @Nullable User limits) {
+        if (limits != null && !prefixes.stream().allMatch(limits::seesAllWith)) {
             throw new RefusedException(
                     "NOPERM ERASURES needs permission to read all streams that match STREAMPREFIX");
         }
         this.events = events;
-        this.prefix = new String(prefix, UTF_8);
+        this.prefixes = StreamPrefixes.ofUtf8(prefixes);
     }
 
     @Override
     public boolean matches(EventView event) {
         Erasure erasure = isTombstone(event) ? tombstoneOf(event) : null;
         return events.matches(event)
-                || (erasure != null && erasure.streamId().toString().startsWith(prefix));
+                || (erasure != null && prefixes.match(erasure.streamId().toString()));
+    }
+
+    @Override
+    public IndexQuery query() {
+        return events.query().orNames(NAMES);
     }
 
     /** Returns false for a client's event that only resembles a tombstone. */

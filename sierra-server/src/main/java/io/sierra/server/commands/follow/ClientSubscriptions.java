@@ -95,7 +95,7 @@ public final class ClientSubscriptions implements ClientState {
     private void join(String group, SubscribePartitions command) {
         int partitions = client.node().partitioning().partitionCount();
         requireSubscribable(client.node().subscriptions().problemWithCount(partitions));
-        GroupRequests.requirePermissions(client, group, command.options());
+        GroupRequests.requirePermissions(client, group, command.options().streamPrefix());
         ClientSubscription subscription =
                 new ClientSubscription(
                         client.connection(), PushFormat.of(command.options()), this::forget);

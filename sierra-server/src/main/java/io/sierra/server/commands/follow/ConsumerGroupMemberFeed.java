@@ -84,7 +84,7 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
         EventFilter selected =
                 EventMatcher.withoutPending(
                         command, withoutServerState(EventMatcher.of(command.options())));
-        EventFilter wanted = event -> selected.matches(event) && !isHandled(event);
+        EventFilter wanted = selected.and(event -> !isHandled(event));
         this.subscription =
                 subscriptions.openWithoutPartitions(
                         command.window(),

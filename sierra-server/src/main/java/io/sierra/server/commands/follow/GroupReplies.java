@@ -129,8 +129,11 @@ final class GroupReplies {
         out.bulk("names");
         out.arrayHeader(filter.names().size());
         filter.names().forEach(out::bulk);
-        out.bulk("stream_prefix");
-        out.bulk(filter.streamPrefix());
+        List<String> prefixes =
+                filter.streamPrefix().isEmpty() ? List.of() : filter.prefixes().each();
+        out.bulk("stream_prefixes");
+        out.arrayHeader(prefixes.size());
+        prefixes.forEach(out::bulk);
         out.bulk("erasures");
         out.bool(report.filter().hasErasures());
         out.bulk("version");

@@ -54,7 +54,7 @@ final class PendingRecordSkipper {
 
     /** Returns a filter for one poll, which passes only the visible events to {@code wanted}. */
     EventFilter hideFrom(EventFilter wanted) {
-        return new HidingFilter(wanted);
+        return new HidingFilter(wanted).withQuery(wanted.query());
     }
 
     private final class HidingFilter implements EventFilter {

@@ -4,9 +4,10 @@ import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.push.EventMatcher;
+import java.util.ArrayList;
 import java.util.List;
 
-/** Parses the event filter options {@code NAMES} and {@code STREAMPREFIX}, each allowed once. */
+/** Parses the event filter options {@code NAMES} and {@code STREAMPREFIX}. */
 public final class FilterArguments {
     private static final String NAMES = "NAMES";
     private static final String STREAMPREFIX = "STREAMPREFIX";
@@ -14,9 +15,16 @@ public final class FilterArguments {
 
     private final Words words;
     private List<byte[]> names = List.of();
-    private byte[] streamPrefix = {};
+    private final List<byte[]> prefixes = new ArrayList<>();
+    private final int maxPrefixes;
 
+    /** Allows each option once. */
     public FilterArguments(Words words) {
+        this(words, /* maxPrefixes= */ 1);
+    }
+
+    public FilterArguments(Words words, int maxPrefixes) {
+        this.maxPrefixes = maxPrefixes;
         this.words = words;
     }
 
@@ -35,7 +43,11 @@ public final class FilterArguments {
         if (!words.takeKeyword(STREAMPREFIX)) {
             return false;
         }
-        Words.requireFirst(streamPrefix.length == 0, "stream prefix");
+        Words.requireFirst(maxPrefixes > 1 || prefixes.isEmpty(), "stream prefix");
+        if (prefixes.size() == maxPrefixes) {
+            throw Words.invalidArgument(
+                    "STREAMPREFIX may be given at most " + maxPrefixes + " times");
+        }
         byte[] prefix = words.isUtf8() ? words.takeData() : null;
         if (prefix == null) {
             throw words.unexpected("prefix after STREAMPREFIX");
@@ -47,7 +59,7 @@ public final class FilterArguments {
                             + " bytes in length, but got "
                             + prefix.length);
         }
-        streamPrefix = prefix;
+        prefixes.add(prefix);
         return true;
     }
 
@@ -56,13 +68,18 @@ public final class FilterArguments {
         return names;
     }
 
-    /** Returns the stream prefix in UTF-8, or an empty array for all streams. */
+    /** Returns the only stream prefix in UTF-8, or an empty array for all streams. */
     public byte[] streamPrefix() {
-        return streamPrefix;
+        return prefixes.isEmpty() ? new byte[0] : prefixes.getFirst();
+    }
+
+    /** Returns the stream prefixes in UTF-8, or an empty list for all streams. */
+    public List<byte[]> prefixes() {
+        return prefixes;
     }
 
     /** Returns the combined filter, which is {@link EventFilter#ALL} if no option was given. */
     public EventFilter filter() {
-        return EventMatcher.of(names, streamPrefix);
+        return EventMatcher.of(names, prefixes);
     }
 }

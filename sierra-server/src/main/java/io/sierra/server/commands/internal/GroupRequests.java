@@ -2,7 +2,6 @@ package io.sierra.server.commands.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.Excerpt;
 import io.sierra.server.access.User;
@@ -78,12 +77,11 @@ public final class GroupRequests {
     }
 
     /** A member must be able to read all of the group's events, or the group would skip some. */
-    public static void requirePermissions(
-            Client client, String group, SubscriptionOptions options) {
+    public static void requirePermissions(Client client, String group, byte[] streamPrefix) {
         User limits = client.access().limits();
         if (limits != null
                 && !(limits.mayAppendTo(Groups.streamOf(group))
-                        && limits.seesAllWith(options.streamPrefix()))) {
+                        && limits.seesAllWith(streamPrefix))) {
             throw new RefusedException(
                     "NOPERM a member of this consumer group needs permission to append to the"
                             + " stream "

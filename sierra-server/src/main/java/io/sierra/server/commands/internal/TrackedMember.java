@@ -7,6 +7,7 @@ import io.sierra.cluster.subscription.Subscriptions;
 import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.StreamPrefixes;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.internal.SystemStreamKind.Reader;
 import io.sierra.protocol.reply.Failure;
@@ -62,11 +63,17 @@ public abstract class TrackedMember implements GroupMember {
 
     /** Creates a member. {@code command} has its filter, and the start of a new group. */
     protected TrackedMember(String groupName, Groups groups, SubscribePartitions command) {
+        this(groupName, groups, command, filterOf(command.options()));
+    }
+
+    /** Creates a member with a filter that {@code command} cannot express. */
+    protected TrackedMember(
+            String groupName, Groups groups, SubscribePartitions command, Filter filter) {
         this.groupName = groupName;
         this.groups = groups;
         this.subscriptions = groups.node().subscriptions();
         this.command = command;
-        this.filter = filterOf(command.options());
+        this.filter = filter;
         this.unreadable = new UnreadablePartitionTracker(groupName, System.nanoTime());
     }
 
@@ -77,24 +84,28 @@ public abstract class TrackedMember implements GroupMember {
     protected abstract @Nullable String readProblemOf(int partitionId);
 
     public static Filter filterOf(SubscriptionOptions options) {
+        return filterOf(options.names(), StreamPrefixes.ofUtf8(List.of(options.streamPrefix())));
+    }
+
+    public static Filter filterOf(List<byte[]> names, StreamPrefixes prefixes) {
         return new Filter(
-                options.names().stream().map(name -> new String(name, UTF_8)).sorted().toList(),
-                new String(options.streamPrefix(), UTF_8));
+                names.stream().map(name -> new String(name, UTF_8)).sorted().toList(),
+                prefixes.joined());
     }
 
     /** Returns a filter minus the events that only groups omit, whatever their prefix. */
     public static EventFilter withoutServerState(EventFilter wanted) {
         EventNames states = new EventNames(Groups.STATE_NAMES);
         byte[] streamId = new byte[StreamId.MAX_LENGTH_BYTES];
-        return event -> {
+        return wanted.and(event -> {
             event.copyStreamId(streamId, 0);
             SystemStreamKind kind = SystemStreamKind.of(streamId, event.streamIdLengthBytes());
             boolean isOmitted =
                     Reader.GROUP.omits(kind)
                             && !Reader.SUBSCRIPTION.omits(kind)
                             && (kind != SystemStreamKind.GROUP || states.contain(event));
-            return wanted.matches(event) && !isOmitted;
-        };
+            return !isOmitted;
+        });
     }
 
     /** Returns true for an event that the group has already handled under another filter. */

@@ -4,10 +4,12 @@ import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.commands.internal.RecordStreams;
 import io.sierra.server.text.GlobPattern;
 import io.sierra.storage.read.EventNames;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -23,15 +25,16 @@ public final class EventMatcher {
 
     /** Returns a filter on event names and a stream id prefix (UTF-8). Empty matches all. */
     public static EventFilter of(List<byte[]> names, byte[] streamPrefix) {
-        EventFilter streams =
-                streamPrefix.length == 0 ? EventFilter.ALL : new StreamPrefixFilter(streamPrefix);
-        if (names.isEmpty()) {
-            return streams;
-        }
-        EventFilter named = new EventNames(names)::contain;
-        return streams == EventFilter.ALL
-                ? named
-                : event -> named.matches(event) && streams.matches(event);
+        return of(names, streamPrefix.length == 0 ? List.of() : List.of(streamPrefix));
+    }
+
+    /** Returns a filter on event names and alternative stream id prefixes. Empty matches all. */
+    @Internal
+    public static EventFilter of(List<byte[]> names, List<byte[]> prefixes) {
+        EventFilter filter =
+                prefixes.isEmpty() ? EventFilter.ALL : new StreamPrefixFilter(prefixes);
+        return (names.isEmpty() ? filter : filter.and(new EventNames(names)::contain))
+                .withQuery(IndexQuery.of(names, prefixes));
     }
 
     public static EventFilter of(GlobPattern streamIds) {
@@ -52,33 +55,44 @@ public final class EventMatcher {
             return filter;
         }
         EventFilter pending = RecordStreams.newFilter();
-        return event -> filter.matches(event) && !pending.matches(event);
+        return filter.and(event -> !pending.matches(event));
     }
 
     private static final class StreamPrefixFilter implements EventFilter {
-        private final byte[] prefix;
+        private final byte[][] prefixes;
         private final ByteBuffer streamId = ByteBuffer.allocate(StreamId.MAX_LENGTH_BYTES);
 
-        StreamPrefixFilter(byte[] prefix) {
-            this.prefix = prefix;
+        StreamPrefixFilter(List<byte[]> prefixes) {
+            this.prefixes = prefixes.toArray(byte[][]::new);
         }
 
         @Override
         public boolean matches(EventView event) {
-            if (event.streamIdLengthBytes() < prefix.length) {
-                return false;
-            }
             event.copyStreamId(streamId.clear());
-            return Arrays.equals(streamId.array(), 0, prefix.length, prefix, 0, prefix.length);
+            for (byte[] prefix : prefixes) {
+                if (prefix.length <= streamId.position()
+                        && Arrays.equals(
+                                streamId.array(), 0, prefix.length, prefix, 0, prefix.length)) {
+                    return true;
+                }
+            }
+            return false;
         }
     }
 
     private static final class StreamGlobFilter implements EventFilter {
         private final GlobPattern pattern;
+        private final IndexQuery query;
         private final ByteBuffer streamId = ByteBuffer.allocate(StreamId.MAX_LENGTH_BYTES);
 
         StreamGlobFilter(GlobPattern pattern) {
             this.pattern = pattern;
+            this.query = IndexQuery.of(List.of(), List.of(pattern.literalStart()));
+        }
+
+        @Override
+        public IndexQuery query() {
+            return query;
         }
 
         @Override

@@ -104,8 +104,8 @@ function groupRow(group) {
         troubles.length > 0 ? element('strong', {class: 'warning'}, troubles.join(' ')) : 'ok'];
 }
 
-function filterOf({names, stream_prefix: prefix, erasures, version, rolled_back_from: newer}) {
-    const details = [text(prefix) && `streams ${text(prefix)}*`, erasures && 'with erasures', version > 0 && `version ${version}`,
+function filterOf({names, stream_prefixes: prefixes, erasures, version, rolled_back_from: newer}) {
+    const details = [prefixes.length > 0 && `streams ${prefixes.map(text).join('*, ')}*`, erasures && 'with erasures', version > 0 && `version ${version}`,
         newer && `rolled back from version ${newer}`];
     return [element('bdi', {}, names.map(text).join(', ') || 'all events'), element('small', {}, details.filter(Boolean).join(', '))];
 }

@@ -14,6 +14,7 @@ import io.sierra.server.commands.events.VersionCommand.StreamVersion;
 import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.read.ScanRange;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -66,12 +67,21 @@ class ScanCommandTest {
                                 STREAM,
                                 STREAM.defaultPartitionKey(),
                                 new ScanRequest(
-                                        backwards, 100, ScanRequest.WHOLE, EventFields.MAP)));
+                                        backwards,
+                                        100,
+                                        ScanRequest.WHOLE,
+                                        EventFields.MAP,
+                                        List.of())));
         assertThat(partition("EPSCAN 1 " + range + " COUNT 3"))
                 .isEqualTo(
                         new ScanPartition(
                                 new PartitionSelector.ById(1),
-                                new ScanRequest(backwards, 3, ScanRequest.WHOLE, EventFields.MAP)));
+                                new ScanRequest(
+                                        backwards,
+                                        3,
+                                        ScanRequest.WHOLE,
+                                        EventFields.MAP,
+                                        List.of())));
     }
 
     @ParameterizedTest
@@ -88,9 +98,11 @@ class ScanCommandTest {
                         0, Long.MAX_VALUE, /* isBackwards= */ false, new EventSelection(from, to));
 
         assertThat(partition("EPSCAN 1 - + " + options).scan())
-                .isEqualTo(new ScanRequest(times, 100, ScanRequest.WHOLE, EventFields.MAP));
+                .isEqualTo(
+                        new ScanRequest(times, 100, ScanRequest.WHOLE, EventFields.MAP, List.of()));
         assertThat(stream("ESCAN s - + COUNT 1 " + options).scan())
-                .isEqualTo(new ScanRequest(times, 1, ScanRequest.WHOLE, EventFields.MAP));
+                .isEqualTo(
+                        new ScanRequest(times, 1, ScanRequest.WHOLE, EventFields.MAP, List.of()));
     }
 
     @Test
@@ -169,6 +181,7 @@ class ScanCommandTest {
                 new ScanRange(first, last, /* isBackwards= */ false),
                 count,
                 ScanRequest.WHOLE,
-                EventFields.MAP);
+                EventFields.MAP,
+                List.of());
     }
 }

@@ -241,15 +241,15 @@ final class FeedCommandTest {
         for (int i = 0; i < 11; i++) {
             appendTransaction("noise", 1_000);
         }
-        client.append("wanted", "Found");
+        client.append("wanted", "Found"); // without a category, so no index helps
 
-        Page first = client.poll("", "NAMES", 1, "Found");
+        Page first = client.poll("", "STREAMPREFIX", "wanted");
 
         assertThat(first.events()).isEmpty();
         assertThat(first.isCaughtUp()).isFalse();
-        assertThat(client.poll(first.token(), "NAMES", 1, "Found").names())
+        assertThat(client.poll(first.token(), "STREAMPREFIX", "wanted").names())
                 .containsExactly("Found");
-        assertThat(client.poll("", "NAMES", 1, "Found", "BLOCK", 0).names())
+        assertThat(client.poll("", "STREAMPREFIX", "wanted", "BLOCK", 0).names())
                 .containsExactly("Found");
     }
 

@@ -1,0 +1,226 @@
+package io.sierra.server.commands.feed;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.protocol.event.EventSelection;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.FeedToken;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.commands.push.EventMatcher;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.SegmentCodec;
+import io.sierra.storage.SteppedStore;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Compares indexed reads with scans, under trims, erasures, compaction, compression and corrupt
+ * index files.
+ */
+@ScaledTest
+final class IndexedFeedTest {
+    private static final int PARTITIONS = 3;
+    private static final List<String> RARE_STREAMS = List.of("invoice-", "größe:", "plain");
+    private static final List<String> PREFIXES =
+            List.of("invoice-", "invoice-1", "größe:", "inv", "none-", "order-");
+    private static final List<String> NAMES =
+            List.of("Refunded", "$erased", "StreamTrimmed", "Missing");
+
+    private final List<StreamId> streams = new ArrayList<>();
+    private final FeedSession sharedSession = new FeedSession();
+    private SplittableRandom random = new SplittableRandom(0);
+    private long indexedReads;
+    private long scannedReads;
+
+    static LongStream seeds() {
+        return RandomTestSeeds.from(1, 2, 10);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void indexedReads_equalScans(long seed) throws IOException {
+        random = new SplittableRandom(seed);
+        try (SteppedStore fixture = new SteppedStore(PARTITIONS, 100)) {
+            for (int round = 0; round < 8; round++) {
+                int datedPercent = pick(List.of(0, 5, 50, 100));
+                for (int i = 0; i < 200; i++) {
+                    append(fixture, datedPercent);
+                }
+                for (int i = 0; i < round; i++) {
+                    disturb(fixture);
+                }
+                for (int i = 0; i < 6; i++) {
+                    List<byte[]> names = some(NAMES);
+                    compareFeeds(fixture.store, filterOf(names, some(PREFIXES)));
+                    compareScans(fixture.store, names);
+                }
+            }
+        }
+        assertThat(indexedReads).isLessThan(scannedReads);
+    }
+
+    private <T> T pick(List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+
+    private List<byte[]> some(List<String> choices) {
+        return Stream.generate(() -> pick(choices).getBytes(UTF_8))
+                .limit(random.nextInt(3))
+                .toList();
+    }
+
+    private EventFilter filterOf(List<byte[]> names, List<byte[]> prefixes) {
+        EventFilter filter =
+                EventMatcher.of(names, prefixes).and(new SystemStreamFilter(List.of()));
+        return prefixes.isEmpty() || random.nextBoolean()
+                ? filter
+                : new TombstoneIncludingFilter(filter, prefixes, /* limits= */ null);
+    }
+
+    private void append(SteppedStore fixture, int datedPercent) {
+        fixture.nowMillis += random.nextInt(3);
+        String id = "1{" + (streams.size() / 10 + random.nextInt(5)) + "}";
+        boolean isState = random.nextInt(20) == 0;
+        List<NewEvent> events = new ArrayList<>();
+        do {
+            String category =
+                    isState
+                            ? "$processor-"
+                            : random.nextInt(12) == 0 ? pick(RARE_STREAMS) : "order-";
+            long skew = random.nextInt(15) == 0 ? random.nextInt(-100, 100) : 0;
+            long time =
+                    random.nextInt(100) < datedPercent ? fixture.nowMillis + skew : NewEvent.NOW;
+            String name = random.nextInt(25) == 0 ? "Refunded" : "Added";
+            events.add(
+                    new NewEvent(
+                            StreamId.of(category + id),
+                            name.getBytes(UTF_8),
+                            null,
+                            ExpectedVersion.any(),
+                            time,
+                            new byte[0],
+                            new byte[0]));
+            if (!isState) {
+                streams.add(events.getLast().streamId());
+            }
+        } while (random.nextInt(5) == 0);
+        assertThat(
+                        fixture.store.append(
+                                fixture.store.partitionKeyOf(events.getFirst().streamId()), events))
+                .isInstanceOf(AppendResult.Appended.class);
+        fixture.settle();
+    }
+
+    private void disturb(SteppedStore fixture) throws IOException {
+        EventStore store = fixture.store;
+        fixture.settle();
+        switch (random.nextInt(10)) {
+            case 0, 1 -> store.trim(pick(streams), 1);
+            case 2, 3 -> store.trimAll(pick(streams));
+            case 4 -> store.erase(pick(streams), 0, 0);
+            case 5 -> fixture.compact();
+            case 6 -> {
+                store.setSegmentCodec(SegmentCodec.ZSTD);
+                store.compressNextSegment();
+            }
+            case 7 -> fixture.restart();
+            case 8 -> fixture.disk.delete(pick(fixture.selectionFiles()));
+            default -> {
+                for (String path : fixture.selectionFiles()) {
+                    fixture.disk.flipBits(path, random.nextInt(1_000), 1);
+                }
+            }
+        }
+    }
+
+    /** Reads each page in both ways, and continues with the token of either page. */
+    private void compareFeeds(EventStore store, EventFilter filter) throws IOException {
+        EventFilter counting = event -> ++indexedReads > 0 && filter.matches(event);
+        EventFilter indexing = counting.withQuery(filter.query());
+        EventFilter scanning = event -> ++scannedReads > 0 && filter.matches(event);
+        EventReader reader = store.reader();
+        long[] ends = reader.watermarks(store.partitioning());
+        FeedToken token = FeedToken.atStart(0, PARTITIONS);
+        Arrays.setAll(
+                token.next(), id -> random.nextInt(4) == 0 ? random.nextLong(ends[id] + 1) : 0);
+        for (boolean isCaughtUp = false; !isCaughtUp; ) {
+            PageLimit limit = new PageLimit(random.nextInt(1, 40), 1 << 20, /* isJson= */ false);
+            FeedPage indexed =
+                    new FeedMerger(reader, indexing, limit, sharedSession).merge(token, ends);
+            FeedPage scanned =
+                    new FeedMerger(reader, scanning, limit, new FeedSession()).merge(token, ends);
+            assertThat(positionsOf(indexed)).isEqualTo(positionsOf(scanned));
+            assertThat(indexed.isCaughtUp()).isEqualTo(scanned.isCaughtUp());
+
+            checkTokenAndFlag(store, token, indexed);
+            checkTokenAndFlag(store, token, scanned);
+            isCaughtUp = indexed.isCaughtUp();
+            token = random.nextBoolean() ? indexed.token() : scanned.token();
+        }
+    }
+
+    /** Two pages with the same events may end at different unselected events. */
+    private static void checkTokenAndFlag(EventStore store, FeedToken start, FeedPage page)
+            throws IOException {
+        long[] missing = {0};
+        for (int id = 0; id < PARTITIONS; id++) {
+            long end = page.token().next()[id];
+            if (end > start.next()[id]) {
+                missing[0] += end - start.next()[id];
+                store.scanPartition(
+                        id,
+                        ScanRange.ascending(start.next()[id], end - 1),
+                        Long.MAX_VALUE,
+                        _ -> --missing[0] >= 0);
+                assertThat(page.token().hashes()[id])
+                        .isEqualTo(EventHeader.hashBefore(store.reader(), id, end));
+            }
+        }
+        assertThat(page.skipsExpired()).isEqualTo(missing[0] > 0);
+    }
+
+    private static List<String> positionsOf(FeedPage page) {
+        return page.events().stream()
+                .map(event -> event.partitionId() + ":" + event.sequence())
+                .toList();
+    }
+
+    private void compareScans(EventStore store, List<byte[]> names) throws IOException {
+        int id = random.nextInt(PARTITIONS);
+        ScanRange range =
+                new ScanRange(random.nextInt(100), random.nextInt(1_000), random.nextBoolean());
+        EventFilter filter = EventMatcher.of(names, List.of());
+        List<Long> expected = new ArrayList<>();
+        store.scanPartition(
+                id,
+                range,
+                Long.MAX_VALUE,
+                event -> !filter.matches(event) || expected.add(event.partitionSequence()));
+        List<Long> found = new ArrayList<>();
+        ScanRange rest = range.selecting(new EventSelection(Long.MIN_VALUE, Long.MAX_VALUE, names));
+        for (long next = 0; next != ScanRange.NO_MORE; rest = rest.from(next)) {
+            next =
+                    store.scanPartition(
+                            id,
+                            rest,
+                            random.nextInt(1, 9),
+                            event -> found.add(event.partitionSequence()));
+        }
+        assertThat(found).isEqualTo(expected);
+    }
+}

@@ -1,0 +1,189 @@
+package io.sierra.storage.read;
+
+import static io.sierra.storage.read.internal.EventViews.streamIdBytesOf;
+
+import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.storage.index.FrameLocation;
+import io.sierra.storage.index.Prefetch;
+import io.sierra.storage.io.SlowPages;
+import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.selection.internal.Candidates;
+import io.sierra.storage.selection.internal.IndexQuery;
+import io.sierra.storage.selection.internal.SelectionIndex;
+import java.io.IOException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Scans a partition, and skips the events that the {@link SelectionIndex} excludes. */
+final class IndexedScanner extends PartitionScanner {
+    /** A run of this many candidates is worth reading ahead in the file. */
+    private static final int SEQUENTIAL_RUN = 64;
+
+    private static final int MAX_PREFETCHED = 64;
+
+    /** A scan that searches more chunks of the index moves off the shared threads. */
+    private static final int MAX_SHARED_SEARCHES = 256;
+
+    /** The most state records that the search for an earlier transaction passes. */
+    private static final int MAX_STATE_RECORDS = 64;
+
+    /** The parts of a bucket that its indexed scans share. */
+    record Context(
+            SelectionIndex selections,
+            TombstoneRangeCache tombstones,
+            ArchivedFrames archived,
+            Consumer<Prefetch> prefetcher) {}
+
+    private final Context context;
+    private final IndexQuery query;
+
+    /**
+     * Null unless the visitor has a query. Without a query, a remote reader expects only events.
+     */
+    private final @Nullable SelectiveVisitor visitor;
+
+    /** The last sequence of the range, in scan direction. */
+    private final long last;
+
+    private final int step;
+    private final int prefetchCount;
+    private Candidates candidates = new Candidates(0, 0);
+
+    /** The last sequence of the current run of candidates. */
+    private long lastOfRun;
+
+    private long lastPrefetched;
+    private int searches;
+
+    /** Creates a scanner with the range and the cursor of a scanner that has not started. */
+    IndexedScanner(
+            PartitionScanner plain,
+            Context context,
+            IndexQuery query,
+            long count,
+            EventVisitor visitor) {
+        super(plain, plain.range, count);
+        this.context = context;
+        this.query = query;
+        this.visitor =
+                SelectiveVisitor.queryOf(visitor).isAll() ? null : (SelectiveVisitor) visitor;
+        this.step = isBackwards() ? -1 : 1;
+        this.last = isBackwards() ? range.first() : range.last();
+        this.prefetchCount = Math.clamp(count, 1, MAX_PREFETCHED);
+        this.lastOfRun = number() - step;
+        this.lastPrefetched = lastOfRun;
+    }
+
+    private boolean isBeyond(long sequence, long bound) {
+        return isBackwards() ? sequence < bound : sequence > bound;
+    }
+
+    @Override
+    long skipUnselected(long wanted) throws IOException {
+        if (!isBeyond(wanted, lastOfRun)) {
+            return wanted;
+        }
+        long next = nextCandidate(wanted);
+        if (isBeyond(next, last)) {
+            next = query.isOrdered() ? last : last + step;
+            lastOfRun = last;
+        } else {
+            lastOfRun = candidates.lastOfRun(next, isBackwards());
+            prefetchFrom(next);
+        }
+        if (next != wanted && query.isOrdered()) {
+            next = startOfTransaction(wanted, next);
+        }
+        if (next != wanted && visitor != null && !visitor.onSkipped(wanted, next)) {
+            stop();
+        }
+        return next;
+    }
+
+    private long nextCandidate(long from) throws IOException {
+        long next = candidates.nextCandidate(from, isBackwards());
+        while (!candidates.spans(next) && !isBeyond(next, last)) {
+            if (++searches > MAX_SHARED_SEARCHES) {
+                SharedThreads.requireDedicatedThread();
+            }
+            candidates =
+                    context.selections.candidatesAt(
+                            partitionId,
+                            next,
+                            query,
+                            sequence -> context.tombstones.from(partitionId, sequence));
+            next = candidates.nextCandidate(next, isBackwards());
+        }
+        return next;
+    }
+
+    /**
+     * Returns where the candidate's transaction starts, but at least {@code first}. If the
+     * candidate has expired, the last transaction before the candidate has the latest of the
+     * skipped times.
+     */
+    private long startOfTransaction(long first, long candidate) throws IOException {
+        PartitionScanner back =
+                new PartitionScanner(
+                        this, new ScanRange(first, candidate, /* isBackwards= */ true), 1) {
+                    @Override
+                    void setReadAhead(boolean isSequential) {
+                        IndexedScanner.this.setReadAhead(!candidates.isSparse());
+                    }
+                };
+        int stateRecords = 0;
+        for (long steps = 0; back.isInRange(); steps++) {
+            if (back.moveToCurrent()) {
+                if (steps == 0 || !isState() || ++stateRecords > MAX_STATE_RECORDS) {
+                    return Math.max(first, cursor.frame().firstSequence());
+                }
+                back.advance();
+            } else if (steps > ScanRange.MAX_LOOKED_AT) {
+                SharedThreads.requireDedicatedThread();
+            }
+        }
+        return first;
+    }
+
+    private boolean isState() {
+        return SystemStreamKind.isState(streamIdBytesOf(cursor), cursor.streamIdLengthBytes());
+    }
+
+    /** Reads the frames of the next candidates from the disk concurrently. */
+    private void prefetchFrom(long candidate) {
+        if (!candidates.isSparse()
+                || !isBeyond(candidate, lastPrefetched)
+                || !SlowPages.hasRecentMisses()) {
+            return;
+        }
+        Prefetch wanted = new Prefetch(prefetchCount);
+        for (long next = candidate;
+                candidates.spans(next) && !isBeyond(next, last) && wanted.count() < prefetchCount;
+                next = candidates.nextCandidate(next + step, isBackwards())) {
+            wanted.addPartition(partitionId, next);
+            lastPrefetched = next;
+        }
+        context.prefetcher.accept(wanted);
+    }
+
+    @Override
+    long distanceToLast() {
+        return Math.min(super.distanceToLast(), Math.abs(lastOfRun - number()));
+    }
+
+    @Override
+    void locate(long first, long[] found, int count) throws IOException {
+        super.locate(first, found, count);
+        int segment = FrameLocation.segmentNumber(found[0]);
+        if (found[0] != FrameLocation.NONE
+                && context.archived.areIn(segment)
+                && !query.equals(IndexQuery.SERVER_TIMES)) {
+            context.selections.maintainer().onColdRead(segment);
+        }
+    }
+
+    @Override
+    boolean isSequential(long[] batch, int count) {
+        return candidates.isSparse() ? count >= SEQUENTIAL_RUN : prefetchCount > 1;
+    }
+}

@@ -1,0 +1,92 @@
+package io.sierra.storage.read;
+
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.index.BucketIndex;
+import io.sierra.storage.index.FoundEvent;
+import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.selection.internal.TombstoneRanges;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Derives the {@link TombstoneRanges} of a bucket's partitions from their logs. Thread-safe. */
+final class TombstoneRangeCache {
+    /** The most tombstones that one lookup reads, which bounds the delay of a page. */
+    private static final int MAX_READS = 256;
+
+    private final BucketIndex index;
+    private final Supplier<FrameCursor> cursors;
+
+    /** By partition id. A race only repeats reads. */
+    private final Map<Integer, Known> known = new ConcurrentHashMap<>();
+
+    /** The ranges of the tombstones with a half-open range of numbers. */
+    private record Known(long first, long end, TombstoneRanges ranges) {}
+
+    TombstoneRangeCache(BucketIndex index, Supplier<FrameCursor> cursors) {
+        this.index = index;
+        this.cursors = cursors;
+    }
+
+    /**
+     * Returns the ranges of all tombstones from a sequence on, because earlier tombstones cover
+     * only earlier events. Returns null if tombstones remain for the next call, or cannot be read.
+     */
+    @Nullable TombstoneRanges from(int partitionId, long sequence) throws IOException {
+        StreamKey stream = StreamKey.of(Erasure.STREAM, partitionId);
+        long end = index.lastStreamVersion(stream.high(), stream.low()) + 1;
+        if (end == 0) {
+            return TombstoneRanges.NONE;
+        }
+        FoundEvent found = new FoundEvent();
+        long start =
+                index.lastSequenceUpTo(partitionId, sequence, found) < 0 ? 0 : found.location();
+        Known read = known.getOrDefault(partitionId, new Known(end, end, TombstoneRanges.NONE));
+        try (FrameCursor cursor = cursors.get()) {
+            for (int reads = 0; reads < MAX_READS; reads++) {
+                boolean isNew = read.end < end;
+                long number = isNew ? read.end : read.first - 1;
+                boolean exists =
+                        index.lastStreamVersionUpTo(stream.high(), stream.low(), number, found)
+                                >= 0;
+                if (!isNew && (!exists || found.location() < start)) {
+                    return read.ranges;
+                }
+                FrameReader frame = exists ? cursor.moveToUnlessGone(found.location()) : null;
+                TombstoneRanges ranges = add(frame == null ? null : Erasure.in(frame), read.ranges);
+                MappedPages.throwPendingError();
+                read =
+                        new Known(
+                                Math.min(read.first, number),
+                                Math.max(read.end, number + 1),
+                                ranges);
+                known.put(partitionId, read);
+            }
+        } catch (SharedThreads.InArchiveException e) {
+            throw e;
+        } catch (IOException _) {
+            // The scan reports the error if the scan reaches the tombstone.
+        }
+        return null;
+    }
+
+    private TombstoneRanges add(@Nullable Erasure tombstone, TombstoneRanges before)
+            throws IOException {
+        if (tombstone == null) {
+            return before;
+        }
+        TombstoneRanges ranges = before.with(tombstone);
+        // The range for a deleted stream's snapshots starts at 0, but most streams have none.
+        for (Erasure part : tombstone.byStream()) {
+            StreamKey stream = StreamKey.of(part.streamId(), part.partitionId());
+            if (!part.equals(tombstone)
+                    && index.lastStreamVersion(stream.high(), stream.low()) >= 0) {
+                ranges = ranges.with(part);
+            }
+        }
+        return ranges;
+    }
+}

@@ -1,0 +1,23 @@
+package io.sierra.storage.read.internal;
+
+import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.selection.internal.IndexQuery;
+
+/**
+ * A visitor that lets a partition scan skip events. Skipping is optional, so a reader or an older
+ * node that knows only {@link EventVisitor} passes all events.
+ */
+public interface SelectiveVisitor extends EventVisitor {
+    /** Returns the events that the scan must not skip. */
+    IndexQuery query();
+
+    /**
+     * Receives the first skipped sequence and the next sequence, in scan direction; returns true to
+     * continue the scan.
+     */
+    boolean onSkipped(long first, long end);
+
+    static IndexQuery queryOf(EventVisitor visitor) {
+        return visitor instanceof SelectiveVisitor selective ? selective.query() : IndexQuery.ALL;
+    }
+}

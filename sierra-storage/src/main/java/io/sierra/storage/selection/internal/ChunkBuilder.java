@@ -1,0 +1,107 @@
+package io.sierra.storage.selection.internal;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.BitSet;
+import org.agrona.collections.Int2ObjectHashMap;
+
+/** Collects the postings of one {@link Chunk}, from events or from shorter chunks. */
+final class ChunkBuilder {
+    /** The most names, and the most categories, that get their own posting lists. */
+    private static final int MAX_TERMS = 256;
+
+    private final int partitionId;
+    private final long first;
+    private final Int2ObjectHashMap<BitSet> postings = new Int2ObjectHashMap<>();
+
+    /** The number of terms of each kind, by {@link Terms#overflowOf}. */
+    private final int[] termCounts = new int[Terms.OTHER_CATEGORIES + 1];
+
+    private int count;
+    private long firstNanos = Long.MIN_VALUE;
+    private long lastNanos = Long.MIN_VALUE;
+    private int lastOffset;
+
+    ChunkBuilder(int partitionId, long first) {
+        this.partitionId = partitionId;
+        this.first = first;
+    }
+
+    /** Returns true if these sequences follow this chunk directly, and fit into this chunk. */
+    boolean accepts(long firstSequence, long sequences) {
+        return firstSequence == first + count && count + sequences <= Chunk.MAX_COUNT;
+    }
+
+    /** Adds sequences without terms, and returns the offset of the first. */
+    int extend(int sequences) {
+        count += sequences;
+        return count - sequences;
+    }
+
+    /** Lists the last transaction, which starts at an offset, under a term. */
+    void add(int term, int offset) {
+        BitSet offsets = offsetsOf(term);
+        if (!offsets.get(offset)) {
+            offsets.set(offset, count);
+        }
+    }
+
+    private BitSet offsetsOf(int term) {
+        BitSet known = postings.get(term);
+        if (known != null) {
+            return known;
+        }
+        int overflow = Terms.overflowOf(term);
+        return postings.computeIfAbsent(
+                termCounts[overflow]++ < MAX_TERMS ? term : overflow, _ -> new BitSet());
+    }
+
+    /** Records the range of times in the transaction that starts at an offset. */
+    void addTimes(int offset, long earliestNanos, long latestNanos) {
+        if (lastNanos == Long.MIN_VALUE) {
+            firstNanos = earliestNanos;
+        } else if (lastNanos > earliestNanos) {
+            offsetsOf(Terms.PEAKS).set(lastOffset, offset);
+        }
+        lastNanos = latestNanos;
+        lastOffset = offset;
+    }
+
+    void append(EncodedChunk encoded) throws IOException {
+        Chunk chunk = encoded.chunk();
+        int start = extend(chunk.count());
+        Postings.decode(
+                chunk,
+                (offset, length) -> ByteBuffer.wrap(encoded.postings(), offset, length),
+                _ -> true,
+                (offsets, term) -> {
+                    BitSet joined = offsetsOf(term);
+                    for (int from = offsets.nextSetBit(0); from >= 0; ) {
+                        int end = offsets.nextClearBit(from);
+                        joined.set(start + from, start + end);
+                        from = offsets.nextSetBit(end);
+                    }
+                });
+        if (chunk.lastNanos() != Long.MIN_VALUE) {
+            addTimes(start, chunk.firstNanos(), chunk.lastNanos());
+            lastOffset += chunk.lastOffset();
+        }
+    }
+
+    EncodedChunk build() {
+        byte[] encoded = Postings.encode(postings);
+        int checksum = Postings.directoryChecksumOf(encoded, postings.size());
+        return new EncodedChunk(
+                new Chunk(
+                        partitionId,
+                        first,
+                        count,
+                        firstNanos,
+                        lastNanos,
+                        lastOffset,
+                        postings.size(),
+                        encoded.length,
+                        checksum),
+                encoded);
+    }
+}

@@ -1,0 +1,4 @@
+package io.sierra.storage.selection.internal;
+
+/** A chunk with its {@link Postings}. */
+record EncodedChunk(Chunk chunk, byte[] postings) {}

@@ -1,0 +1,110 @@
+package io.sierra.storage.selection.internal;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The events that a read must not skip: the events with one of {@code names} and one of {@code
+ * categories}, and the events with one of the {@code additional} terms. The read may receive other
+ * events too, so the read still applies its filter.
+ *
+ * @param names empty for any name
+ * @param categories empty for any stream
+ */
+public record IndexQuery(Set<Integer> names, Set<Integer> categories, Set<Integer> additional) {
+    public static final IndexQuery ALL = new IndexQuery(Set.of(), Set.of(), Set.of());
+
+    /** The events whose time a server assigned. */
+    public static final IndexQuery SERVER_TIMES =
+            new IndexQuery(Set.of(Terms.SERVER_TIMES), Set.of(), Set.of());
+
+    /** Cached results retain their queries, and a filter with more names excludes few events. */
+    private static final int MAX_NAMES = 128;
+
+    public IndexQuery {
+        names = Set.copyOf(names);
+        categories = Set.copyOf(categories);
+        additional = Set.copyOf(additional);
+    }
+
+    /**
+     * Returns the query for event names and stream prefixes in UTF-8. An empty list selects all.
+     */
+    public static IndexQuery of(List<byte[]> names, List<byte[]> prefixes) {
+        Set<Integer> categories = new HashSet<>();
+        for (byte[] prefix : prefixes) {
+            categories.add(Terms.ofCategory(prefix, prefix.length));
+            categories.add(Terms.OTHER_CATEGORIES);
+        }
+        return new IndexQuery(
+                names.size() > MAX_NAMES ? Set.of() : termsOf(names),
+                categories.contains(Terms.NONE) ? Set.of() : categories,
+                Set.of());
+    }
+
+    private static Set<Integer> termsOf(List<byte[]> names) {
+        Set<Integer> terms = new HashSet<>();
+        for (byte[] name : names) {
+            terms.add(Terms.ofName(name));
+            terms.add(Terms.OTHER_NAMES);
+        }
+        return terms;
+    }
+
+    /** Returns this query with other event names, unless the list is empty. */
+    public IndexQuery withNames(List<byte[]> newNames) {
+        return newNames.isEmpty()
+                ? this
+                : new IndexQuery(of(newNames, List.of()).names, categories, additional);
+    }
+
+    public boolean isAll() {
+        return names.isEmpty() && categories.isEmpty();
+    }
+
+    /** Adds the events with these names, in any stream. */
+    public IndexQuery orNames(List<byte[]> moreNames) {
+        return or(termsOf(moreNames));
+    }
+
+    /**
+     * Adds what a merge by time needs: no skipped event is later than the event that the scan
+     * visits next, and the scan visits its last event. The server's state records have no part in
+     * the order.
+     */
+    public IndexQuery ordered() {
+        return or(Set.of(Terms.PEAKS));
+    }
+
+    public boolean isOrdered() {
+        return additional.contains(Terms.PEAKS);
+    }
+
+    /** Adds the sequences whose application events may have expired, so that the gaps show. */
+    public IndexQuery withGaps() {
+        return or(Set.of(Terms.GAPS));
+    }
+
+    /** Returns true if the result depends on the partition's tombstones. */
+    public boolean needsTombstones() {
+        return additional.contains(Terms.GAPS) || names.contains(Terms.ERASED);
+    }
+
+    /** Returns true if this query is known to select all events that another query selects. */
+    public boolean covers(IndexQuery other) {
+        return isAll()
+                || (names.equals(other.names)
+                        && categories.equals(other.categories)
+                        && additional.containsAll(other.additional));
+    }
+
+    private IndexQuery or(Set<Integer> terms) {
+        if (isAll()) {
+            return this;
+        }
+        Set<Integer> union = new HashSet<>(additional);
+        union.addAll(terms);
+        return new IndexQuery(names, categories, union);
+    }
+}

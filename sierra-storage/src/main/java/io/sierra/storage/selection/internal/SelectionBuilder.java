@@ -1,0 +1,128 @@
+package io.sierra.storage.selection.internal;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.FractionalTime;
+import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.segment.FrameKind;
+import io.sierra.storage.segment.FrameReader;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.UUID;
+import org.agrona.collections.Int2ObjectHashMap;
+
+/**
+ * Builds the chunks of a {@link SelectionFile}, which list whole transactions. Lost and corrupt
+ * frames are in no chunk, so every read still reaches these frames. Not thread-safe.
+ */
+public final class SelectionBuilder {
+    /** The open chunks are encoded after this many events, which bounds their memory. */
+    private static final int MAX_OPEN_EVENTS = Chunk.MAX_COUNT;
+
+    private final Int2ObjectHashMap<ChunkBuilder> open = new Int2ObjectHashMap<>();
+    private final List<EncodedChunk> encoded = new ArrayList<>();
+    private final byte[] text =
+            new byte[Math.max(StreamId.MAX_LENGTH_BYTES, NewEvent.MAX_NAME_LENGTH_BYTES)];
+    private long openEvents;
+
+    /**
+     * Adds the next committed frame, whose body must have been verified. Moves its current event.
+     */
+    public void add(FrameReader frame) {
+        long count = frame.endSequence() - frame.firstSequence();
+        if (frame.kind() == FrameKind.LOST || count <= 0 || count > Chunk.MAX_COUNT) {
+            return;
+        }
+        ChunkBuilder chunk = chunkFor(frame.partitionId(), frame.firstSequence(), count);
+        int start = chunk.extend((int) count);
+        if (frame.kind().hasEvents()) {
+            addEvents(frame, chunk, start);
+        } else {
+            chunk.add(Terms.GAPS, start);
+        }
+        openEvents += count;
+        if (openEvents >= MAX_OPEN_EVENTS) {
+            encodeOpenChunks();
+        }
+    }
+
+    private void addEvents(FrameReader event, ChunkBuilder chunk, int start) {
+        long earliest = Long.MAX_VALUE;
+        long latest = Long.MIN_VALUE;
+        boolean isOnlyState = true;
+        event.rewindEvents();
+        while (event.nextEvent()) {
+            if (event.isExpired()) {
+                chunk.add(Terms.GAPS, start);
+                continue;
+            }
+            event.copyName(text, 0);
+            chunk.add(Terms.ofName(text, event.nameLengthBytes()), start);
+            if (event.isErased()) {
+                chunk.add(Terms.ERASED, start);
+            }
+            event.copyStreamId(text, 0);
+            int category = Terms.ofCategory(text, event.streamIdLengthBytes());
+            if (category != Terms.NONE) {
+                chunk.add(category, start);
+            }
+            isOnlyState &= SystemStreamKind.isState(text, event.streamIdLengthBytes());
+            long nanos = event.timestampNanos();
+            if (FractionalTime.isAssigned(nanos)) {
+                chunk.add(Terms.SERVER_TIMES, start);
+            }
+            earliest = Math.min(earliest, nanos);
+            latest = Math.max(latest, nanos);
+        }
+        if (!isOnlyState) {
+            chunk.addTimes(start, earliest, latest);
+        }
+    }
+
+    /** Adds all chunks of a file. */
+    public void add(SelectionFile file) throws IOException {
+        encoded.addAll(file.readAll());
+    }
+
+    private ChunkBuilder chunkFor(int partitionId, long first, long count) {
+        ChunkBuilder chunk = open.get(partitionId);
+        if (chunk == null || !chunk.accepts(first, count)) {
+            if (chunk != null) {
+                encoded.add(chunk.build());
+            }
+            chunk = new ChunkBuilder(partitionId, first);
+            open.put(partitionId, chunk);
+        }
+        return chunk;
+    }
+
+    private void encodeOpenChunks() {
+        open.values().forEach(chunk -> encoded.add(chunk.build()));
+        open.clear();
+        openEvents = 0;
+    }
+
+    /** Joins adjacent chunks, one partition at a time. Fails if an added file is corrupt. */
+    public void joinChunks() throws IOException {
+        encodeOpenChunks();
+        List<EncodedChunk> parts = new ArrayList<>(encoded);
+        parts.sort(Comparator.comparingInt(part -> part.chunk().partitionId()));
+        encoded.clear();
+        for (EncodedChunk part : parts) {
+            Chunk chunk = part.chunk();
+            if (!open.containsKey(chunk.partitionId())) {
+                encodeOpenChunks();
+            }
+            chunkFor(chunk.partitionId(), chunk.first(), chunk.count()).append(part);
+        }
+    }
+
+    /** Atomically creates or replaces a file. */
+    public SelectionFile writeTo(Device device, UUID storeId, String path) throws IOException {
+        encodeOpenChunks();
+        return SelectionFile.write(device, storeId, path, encoded);
+    }
+}

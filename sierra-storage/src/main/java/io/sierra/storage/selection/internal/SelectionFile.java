@@ -1,0 +1,127 @@
+package io.sierra.storage.selection.internal;
+
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.IntPredicate;
+import java.util.function.ObjIntConsumer;
+
+/**
+ * An immutable file of the selection index. The file is open only during a read, so a file may be
+ * replaced or deleted at any time: the read then fails its checksums. Thread-safe.
+ */
+public final class SelectionFile {
+    /** The ASCII bytes "SEL1", as a little-endian int. */
+    private static final int MAGIC = 0x314C4553;
+
+    private static final int FOOTER_BYTES = 3 * Integer.BYTES;
+
+    private final Device device;
+    private final String path;
+    private final List<StoredChunk> chunks = new ArrayList<>();
+
+    /** A chunk, and the location of its postings. */
+    record StoredChunk(Chunk chunk, SelectionFile file, long fileOffset) {
+        /** See {@link Postings#decode}. */
+        void decode(IntPredicate isWanted, ObjIntConsumer<BitSet> sink) throws IOException {
+            try (DeviceFile in = file.device.openForReading(file.path)) {
+                Postings.decode(
+                        chunk,
+                        (offset, length) -> read(in, fileOffset + offset, length),
+                        isWanted,
+                        sink);
+            }
+        }
+    }
+
+    private SelectionFile(Device device, String path, ByteBuffer table) {
+        this.device = device;
+        this.path = path;
+        for (long offset = 0;
+                table.hasRemaining();
+                offset += chunks.getLast().chunk().lengthBytes()) {
+            chunks.add(new StoredChunk(Chunk.read(table), this, offset));
+        }
+    }
+
+    static SelectionFile write(Device device, UUID storeId, String path, List<EncodedChunk> chunks)
+            throws IOException {
+        ByteBuffer table = Postings.allocate(chunks.size() * Chunk.BYTES);
+        chunks.forEach(encoded -> encoded.chunk().write(table));
+        int postingBytes = chunks.stream().mapToInt(encoded -> encoded.postings().length).sum();
+        ByteBuffer out = Postings.allocate(postingBytes + table.capacity() + FOOTER_BYTES);
+        chunks.forEach(encoded -> out.put(encoded.postings()));
+        out.put(table.array()).putInt(table.capacity());
+        out.putInt(Postings.checksumOf(table.flip()) ^ seedOf(storeId, path)).putInt(MAGIC);
+
+        AtomicFile.write(device, path, out.array());
+        return new SelectionFile(device, path, table);
+    }
+
+    /** Reads and verifies the table of a file's chunks. */
+    public static SelectionFile open(Device device, UUID storeId, String path) throws IOException {
+        try (DeviceFile in = device.openForReading(path)) {
+            long tableEnd = in.size() - FOOTER_BYTES;
+            ByteBuffer footer = read(in, Math.max(0, tableEnd), FOOTER_BYTES);
+            int tableBytes = footer.getInt();
+            int checksum = footer.getInt() ^ seedOf(storeId, path);
+            if (footer.getInt() != MAGIC || tableBytes < 0 || tableBytes > tableEnd) {
+                throw new CorruptSelectionException(
+                        "the file is incomplete or was written by another release");
+            }
+            return new SelectionFile(
+                    device,
+                    path,
+                    Postings.verified(read(in, tableEnd - tableBytes, tableBytes), checksum));
+        }
+    }
+
+    /** Returns false for an error that may pass, such as a lack of file descriptors. */
+    public static boolean needsRebuild(IOException failure) {
+        return failure instanceof CorruptSelectionException
+                || failure instanceof NoSuchFileException;
+    }
+
+    /** Makes a file invalid in another store or under another name. */
+    private static int seedOf(UUID storeId, String path) {
+        return Postings.checksumOf(StandardCharsets.UTF_8.encode(storeId + "/" + path));
+    }
+
+    private static ByteBuffer read(DeviceFile in, long fileOffset, int lengthBytes)
+            throws IOException {
+        ByteBuffer bytes = Postings.allocate(lengthBytes);
+        if (in.read(bytes, fileOffset) != lengthBytes) {
+            throw new CorruptSelectionException("the file is truncated");
+        }
+        return bytes.flip();
+    }
+
+    public String path() {
+        return path;
+    }
+
+    List<StoredChunk> chunks() {
+        return chunks;
+    }
+
+    List<EncodedChunk> readAll() throws IOException {
+        List<EncodedChunk> all = new ArrayList<>();
+        try (DeviceFile in = device.openForReading(path)) {
+            for (StoredChunk stored : chunks) {
+                all.add(
+                        new EncodedChunk(
+                                stored.chunk,
+                                read(in, stored.fileOffset, stored.chunk.lengthBytes()).array()));
+            }
+        }
+        return all;
+    }
+}

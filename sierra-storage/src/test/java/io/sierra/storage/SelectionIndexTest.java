@@ -1,0 +1,153 @@
+package io.sierra.storage;
+
+import static io.sierra.storage.TestEventFactory.utf8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.selection.internal.IndexQuery;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests what the selection index saves, what it costs, and how it recovers. */
+final class SelectionIndexTest {
+
+    /** Collects the sequences of all events that a scan reads. */
+    private record Visited(IndexQuery query, List<Long> sequences) implements SelectiveVisitor {
+        @Override
+        public boolean onSkipped(long first, long end) {
+            return true;
+        }
+
+        @Override
+        public boolean onEvent(EventView event) {
+            return sequences.add(event.partitionSequence());
+        }
+    }
+
+    private static void append(SteppedStore fixture, String stream, String name) {
+        NewEvent event =
+                new NewEvent(
+                        StreamId.of(stream),
+                        utf8(name),
+                        null,
+                        ExpectedVersion.any(),
+                        NewEvent.NOW,
+                        new byte[0],
+                        new byte[0]);
+        assertThat(fixture.store.append(event)).isInstanceOf(AppendResult.Appended.class);
+        fixture.settle();
+    }
+
+    /** Fills two segments and two parts. The last event, 100, is not indexed. */
+    private static SteppedStore withRareStream(String stream) throws IOException {
+        SteppedStore fixture = new SteppedStore(1, 10);
+        for (int i = 0; i <= 100; i++) {
+            append(fixture, i % 40 == 7 ? stream : "order-" + i, "Added");
+        }
+        return fixture;
+    }
+
+    private static List<Long> visited(SteppedStore fixture, String prefix) throws IOException {
+        Visited visited =
+                new Visited(
+                        IndexQuery.of(List.of(), List.of(utf8(prefix))).ordered().withGaps(),
+                        new ArrayList<>());
+        fixture.store.scanPartition(
+                0, ScanRange.ascending(0, Long.MAX_VALUE), Long.MAX_VALUE, visited);
+        return visited.sequences;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"invoice-17,invoice-", "invoice:{17},invoice:{1", "größe_1,größe_", "客户/1,客户/1"})
+    void prefixWithACategory_readsOnlyTheCategoryAndTheEnd(String stream, String prefix)
+            throws IOException {
+        try (SteppedStore fixture = withRareStream(stream)) {
+            assertThat(visited(fixture, prefix)).containsExactly(7L, 47L, 87L, 99L, 100L);
+            assertThat(visited(fixture, prefix.substring(0, 1))).hasSize(101);
+        }
+    }
+
+    @Test
+    void deletedStream_addsOnlyItsOwnRange() throws IOException {
+        try (SteppedStore fixture = new SteppedStore(1, 100)) {
+            for (int i = 0; i <= 100; i++) {
+                append(fixture, "order-" + i, "Added");
+            }
+            fixture.store.trimAll(StreamId.of("order-50"));
+            fixture.settle();
+            assertThat(visited(fixture, "invoice-")).containsExactly(49L, 99L, 100L, 101L);
+        }
+    }
+
+    @Test
+    void anyCorruptByte_hidesNoEvent_andIsRepairedIfRead() throws IOException {
+        try (SteppedStore fixture = withRareStream("invoice-1")) {
+            String path = fixture.selectionFiles().getFirst();
+            byte[] intact = AtomicFile.read(fixture.disk, path);
+            for (int offset = 0; offset < intact.length; offset++) {
+                AtomicFile.write(fixture.disk, path, intact);
+                fixture.disk.flipBits(path, offset, 1 << (offset % Byte.SIZE));
+                fixture.restart();
+                fixture.settle();
+                assertThat(visited(fixture, "invoice-")).contains(7L, 47L, 87L);
+                fixture.settle();
+                assertThat(visited(fixture, "invoice-")).startsWith(7L, 47L, 87L);
+            }
+        }
+    }
+
+    @Test
+    void temporaryReadError_causesAScan_andKeepsTheFiles() throws IOException {
+        try (SteppedStore fixture = withRareStream("invoice-1")) {
+            List<String> files = fixture.selectionFiles();
+            fixture.lacksDescriptors = true;
+            assertThat(visited(fixture, "invoice-")).hasSize(101);
+            fixture.lacksDescriptors = false;
+            fixture.settle();
+            assertThat(fixture.selectionFiles()).isEqualTo(files);
+            assertThat(visited(fixture, "invoice-")).hasSize(5);
+        }
+    }
+
+    @Test
+    void missingFiles_areRebuilt_onceTheDiskHasSpace() throws IOException {
+        try (SteppedStore fixture = withRareStream("invoice-1")) {
+            for (String path : fixture.selectionFiles()) {
+                fixture.disk.delete(path);
+            }
+            fixture.restart();
+            fixture.disk.setUsableBytes(0);
+            assertThat(fixture.trySettle()).isFalse();
+            assertThat(visited(fixture, "invoice-")).hasSize(101);
+            fixture.disk.setUsableBytes(1L << 40);
+            fixture.settle();
+            assertThat(visited(fixture, "invoice-")).startsWith(7L, 47L).contains(87L);
+        }
+    }
+
+    @Test
+    void distinctNamesAndCategories_takeBoundedSpace_andAreFound() throws IOException {
+        try (SteppedStore fixture = new SteppedStore(1, 1_000)) {
+            for (int i = 0; i <= 4_000; i++) {
+                append(fixture, i + "-id", "Name" + i);
+            }
+            assertThat(fixture.selectionFiles()).hasSize(1);
+            assertThat(AtomicFile.read(fixture.disk, fixture.selectionFiles().getFirst()).length)
+                    .isLessThan(8 << 10);
+            for (long i = 0; i < 4_000; i += 199) {
+                assertThat(visited(fixture, i + "-")).contains(i);
+            }
+        }
+    }
+}

@@ -1,0 +1,102 @@
+package io.sierra.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.MemoryDevice;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+
+/** An in-memory store with one bucket, whose clock and background work a test advances. */
+public final class SteppedStore implements AutoCloseable {
+    private static final String CATALOGUE = "buckets/00000/catalogue";
+
+    public final MemoryDevice disk = new MemoryDevice();
+    public long nowMillis = 1_700_000_000_000L;
+    public EventStore store;
+
+    /** True to fail each attempt to open a file of the selection index. */
+    public boolean lacksDescriptors;
+
+    private final int partitions;
+    private final int eventsPerPart;
+    private ManuallySteppedExecutors background = new ManuallySteppedExecutors(2);
+    private int starts;
+
+    public SteppedStore(int partitions, int eventsPerPart) throws IOException {
+        this.partitions = partitions;
+        this.eventsPerPart = eventsPerPart;
+        store = open();
+    }
+
+    private EventStore open() throws IOException {
+        background = new ManuallySteppedExecutors(2);
+        Object device =
+                Proxy.newProxyInstance(
+                        Device.class.getClassLoader(),
+                        new Class<?>[] {Device.class},
+                        (_, method, arguments) -> {
+                            if (lacksDescriptors
+                                    && method.getName().equals("openForReading")
+                                    && arguments[0].toString().endsWith(".sel")) {
+                                throw new IOException("Too many open files");
+                            }
+                            try {
+                                return method.invoke(disk, arguments);
+                            } catch (InvocationTargetException e) {
+                                throw e.getTargetException();
+                            }
+                        });
+        return EventStore.open(
+                (Device) device,
+                TestOptions.smallSegments(partitions, 1)
+                        .withSegmentSizeBytes(Math.max(1 << 17, 1_024L * eventsPerPart)),
+                new SegmentLengths(
+                        Long.MAX_VALUE, Long.MAX_VALUE, eventsPerPart, /* maxParts= */ 4),
+                background,
+                (InstantSource) () -> Instant.ofEpochMilli(nowMillis),
+                starts++);
+    }
+
+    public void restart() throws IOException {
+        store.close();
+        store = open();
+    }
+
+    public void settle() {
+        assertThat(background.settle(100_000)).isTrue();
+    }
+
+    /** Returns false if a background task keeps failing. */
+    public boolean trySettle() {
+        return background.settle(100);
+    }
+
+    /** Applies all tombstones to the files. */
+    public void compact() throws IOException {
+        for (int i = 0; i < 4; i++) {
+            settle();
+            nowMillis += StoreOptions.DEFAULT_ERASE_DELAY_MILLIS;
+            store.bucket(0).runMaintenance();
+        }
+        settle();
+    }
+
+    /** Returns the paths of the selection index. */
+    public List<String> selectionFiles() throws IOException {
+        return disk.list(CATALOGUE).stream()
+                .filter(name -> name.endsWith(".sel"))
+                .map(name -> CATALOGUE + "/" + name)
+                .toList();
+    }
+
+    @Override
+    public void close() throws IOException {
+        store.close();
+    }
+}
