@@ -178,6 +178,31 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    void importedErasure_removesRestoredDeadlines_butNoLaterOne() throws Exception {
+        String erasures = home.resolve("erased.jsonl").toString();
+        List<String> streams = List.of("order", "timer", "renewed");
+        calls.ok("EAPPEND order Placed");
+        for (String stream : streams) {
+            calls.ok("ELATER +1d " + stream + " Due secret-" + stream);
+        }
+        run("backup", "target", "--address", address());
+        for (String stream : streams) {
+            calls.ok("EERASE " + stream + " - +");
+        }
+        run("export", "--address", address(), "--name", "StreamErased", "-o", erasures);
+        stop();
+        directory = home.resolve("restored");
+        run("restore", "target", "--dir", directory.toString());
+        start();
+        calls.ok("ELATER +1d renewed Due later-payload");
+        assertThat(log()).contains("secret-order", "secret-timer");
+
+        run("import", erasures, "--erase", "--address", address());
+
+        assertThat(log()).doesNotContain("secret-order", "secret-timer").contains("later-payload");
+    }
+
+    @Test
     void reason_survivesTheLossOfItsNode() throws Exception {
         try (RealCluster cluster = new RealCluster(home, 3, 3)) {
             cluster.startAll();

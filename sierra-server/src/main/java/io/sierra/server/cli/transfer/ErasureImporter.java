@@ -1,8 +1,10 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.event.internal.ReasonRecord;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.server.groups.PositionStreams;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
@@ -120,13 +122,46 @@ final class ErasureImporter {
                 RespValue reply = link.call(command, ImportBatch.rejections());
                 if (!(reply instanceof RespValue.Failed error)) {
                     events += reply.asDictionary().number("events");
-                } else if (!error.message()
-                        .contains(PositionStreams.STAYS)) { // old checkpoints are never imported
+                } else if (!isExpected(error, pending)) {
                     onRejected.accept(pending.item(), error.message());
                 }
             }
         }
         return events;
+    }
+
+    /**
+     * Old checkpoints are never imported, and the server erases deadline records with their stream.
+     */
+    private static boolean isExpected(RespValue.Failed error, PendingErasure pending) {
+        return error.message().contains(PositionStreams.STAYS)
+                || (pending.stream().startsWith(Deadline.PREFIX)
+                        && error.message().contains("is a system stream"));
+    }
+
+    /**
+     * Returns true if the stream has no events, but a deadline from before an erasure of no events.
+     */
+    private static boolean erasesOnlyADeadline(PendingErasure pending, ReconnectingClient link)
+            throws IOException {
+        Long millis = pending.item().event().timestampMillis();
+        StreamId id = StreamId.of(pending.stream());
+        if (pending.versions().first() <= pending.versions().last()
+                || millis == null
+                || !Deadline.isAllowedOn(id)
+                || !new StreamRef(pending.stream(), pending.key())
+                        .firstPage(0, Long.MAX_VALUE, link)
+                        .isEmpty()) {
+            return false;
+        }
+        UUID key =
+                pending.key() == null
+                        ? PartitionKeyMapper.detectKeyRule(link).keyOf(id).toUuid()
+                        : pending.key();
+        StreamRef records = new StreamRef(Deadline.PREFIX + pending.stream(), key);
+        List<RespValue.Dictionary> last =
+                StreamRef.eventsOf(link.call(records.command("ESCAN", "+", "-", "COUNT", 1)));
+        return !last.isEmpty() && last.getFirst().number("timestamp") <= millis;
     }
 
     private List<List<Object>> commandsOf(PendingErasure pending, ReconnectingClient link)
@@ -140,6 +175,10 @@ final class ErasureImporter {
                     joins
                             ? new VersionMapping.Range(trimmed.first(), ranges.removeFirst().last())
                             : trimmed);
+        }
+        if (ranges.isEmpty() && erasesOnlyADeadline(pending, link)) {
+            ranges.add(
+                    new VersionMapping.Range(pending.versions().last(), pending.versions().last()));
         }
         for (VersionMapping.Range range : ranges) {
             List<Object> command =
