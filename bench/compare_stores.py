@@ -16,6 +16,7 @@ from pathlib import Path
 
 import compressed_stores
 import large_stores
+import rebuilds
 from aggregates import Aggregates, Build
 from stores import ROOT, STREAMS, Nats, PostgreSql, Redis, RespStore, Sierra, Store, UmaDb, extract, run
 from turns import S, Workload, compare, settle
@@ -23,6 +24,7 @@ from turns import S, Workload, compare, settle
 EVENTS_PER_STREAM = 20
 MIN_OPERATIONS = 1_600
 CALIBRATION_RUNS = 2
+ENROLLING_CLIENTS = 16
 
 
 def counted(row: str, operations: Callable[[S, int], float], seconds: float) -> Workload[S]:
@@ -93,6 +95,21 @@ def measure_consumers(work: Path, cleanup: ExitStack, options: argparse.Namespac
     compare("Entries consumed/s", stores, consumers, options)
 
 
+def measure_enrollment(work: Path, cleanup: ExitStack, options: argparse.Namespace) -> None:
+    def enroll(store: Store) -> Mapping[str, float]:
+        client = ("python3", ROOT / "bench/enroll_in_python.py", store.name.split()[0], store.port, options.seconds)
+        return {f"{courses:,} courses": float(run(*client, ENROLLING_CLIENTS, courses)) for courses in (1_000, 10)}
+
+    stores = [
+        Sierra(work / "sierra", options.port, cleanup, options.launcher),
+        PostgreSql(work / "postgres", options.port + 20, cleanup),
+        UmaDb(work / "umadb", options.port + 40, cleanup),
+    ]
+    for _ in range(CALIBRATION_RUNS):  # Python clients take longer than one round to warm up the JIT compiler
+        enroll(stores[0])
+    compare("Enrollments/s", stores, [enroll], options)
+
+
 def measure_cluster(work: Path, cleanup: ExitStack, options: argparse.Namespace) -> None:
     stores = [
         Sierra(work / "sierra", options.port, cleanup, options.launcher, nodes=3),
@@ -144,17 +161,20 @@ PEER_SECTIONS = {
     "appends": measure_appends,
     "loads": measure_loads,
     "consumers": measure_consumers,
+    "enrollment": measure_enrollment,
     "cluster": measure_cluster,
 }
 BASELINE_SECTIONS = {"flood": measure_flood, "million": measure_million}
-SECTIONS = PEER_SECTIONS | BASELINE_SECTIONS | large_stores.SECTIONS | compressed_stores.SECTIONS
+SECTIONS = PEER_SECTIONS | BASELINE_SECTIONS | large_stores.SECTIONS | compressed_stores.SECTIONS | rebuilds.SECTIONS
 PAGE_SECTIONS = ["sustained", "large-loads", "large-ids", "large-commands", *compressed_stores.SECTIONS, *PEER_SECTIONS]
+PAGE_SECTIONS += rebuilds.SECTIONS
 
 
 def prepare(peers: Path, sections: Sequence[str]) -> None:
     """Installs the stores that the sections need, builds the load generator, and sets PATH."""
     for group in ["loads", "appends"] if {"appends", "cluster"} & set(sections) else ["loads"]:
-        if not (peers / f"installed-{group}").exists():
+        installed = peers / f"installed-{group}"
+        if not installed.exists() or installed.stat().st_mtime < (ROOT / "bench/install-peers").stat().st_mtime:
             subprocess.run([ROOT / "bench/install-peers", peers, group], stdout=sys.stderr, check=True)
     run("cc", "-O2", "-o", peers / "bin/aggregate-client", ROOT / "bench/aggregate-client.c")
     os.environ["PATH"] = f"{peers}/bin:{peers}/python/bin:{peers}/conda/bin:{os.environ['PATH']}"
@@ -192,9 +212,10 @@ def main() -> None:
     add("--peers", type=Path, default=ROOT / "target/peers", help="where to install the stores")
     add("--port", type=int, default=19100, help="first of 50 loopback ports")
     add("--no-wait", dest="wait", action="store_false", help="do not wait for background work")
+    add("--events", type=int, default=2_000_000, help="events of the section rebuild")
     large_stores.add_options(parser)
     options = parser.parse_args()
-    for name in ("rounds", "seconds", "memory", "orders", "open_orders", "appends", "warm_up"):
+    for name in ("rounds", "seconds", "events", "memory", "orders", "open_orders", "appends", "warm_up"):
         if getattr(options, name) <= 0:
             parser.error(f"--{name.replace('_', '-')} must be positive")
 

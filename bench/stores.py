@@ -285,7 +285,7 @@ class UmaDb(Store):
         super().__init__(directory, port, cleanup)
         self.name = "UmaDB " + extract(r"(\d+\.\d+\.\d+)", run("umadb", "--version"))
         self.launch(port, "umadb", "--listen", f"{HOST}:{port}")
-        retry(lambda: self.append(1, 1, 1))
+        retry(lambda: run("python3", "-c", f"import umadb; umadb.Client('http://{HOST}:{port}').head()"))
 
     def append(self, clients: int, in_flight: int, count: int) -> float:
         return float(run("append-umadb", f"http://{HOST}:{self.port}", clients, in_flight, count))
