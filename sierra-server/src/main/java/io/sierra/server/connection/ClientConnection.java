@@ -694,7 +694,10 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         long unread = Math.max(0, output - pushed);
         long unfinished = input.heldBytes() + (handler.keepsRequest() ? requestBytes() : 0);
         long otherBytes = backPressure.inFlightBytes() + pushed + handler.heldBytes();
-        if (memory.hold(unread + unfinished, otherBytes) && !closing) {
+        // Likewise, the decoder rejects a request that does not fit. Its reservations omit a few
+        // kilobytes, so a request that just fits would otherwise close its connection.
+        long decoded = input.heldBytes() - input.lengthBytes();
+        if (memory.hold(unread + unfinished - decoded, otherBytes + decoded) && !closing) {
             onMemoryExceeded(unread > unfinished);
         } else {
             unsent.watch();
