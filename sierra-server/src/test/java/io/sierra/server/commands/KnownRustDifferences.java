@@ -168,10 +168,10 @@ final class KnownRustDifferences {
         scan("ESCAN s - + junk", "string: expected PARTITION_KEY, ");
         scan("ESCAN s - + COUNT 5 junk", "string: expected PARTITION_KEY, ");
         scan("ESCAN s - + _", "null: expected PARTITION_KEY, ");
-        scan("EPSCAN 1 - + junk", "string: expected ");
-        scan("EPSCAN 1 - + COUNT 5 junk", "string: expected ");
-        scan("EPSCAN 1 - + PARTITION_KEY <uuid>", "string: expected ");
-        scan("EPSCAN 1 - + :7", "number: expected ");
+        scan("EPSCAN 1 - + junk", "string: expected STREAMPREFIX, ");
+        scan("EPSCAN 1 - + COUNT 5 junk", "string: expected STREAMPREFIX, ");
+        scan("EPSCAN 1 - + PARTITION_KEY <uuid>", "string: expected STREAMPREFIX, ");
+        scan("EPSCAN 1 - + :7", "number: expected STREAMPREFIX, ");
         differ(KEYWORDS, "EAPPEND s E expected_verſion 1", "INVALIDARG too many values" + FORM);
     }
 

@@ -106,19 +106,24 @@ final class FilteredReadersTest {
         for (int i = 0; i < EVENTS; i++) {
             String stream = (i % 100 == 7 ? "invoice-" : i % 100 == 57 ? "客户:" : "order-") + i;
             // A large event is read again when its page is encoded.
-            client.send(
-                    "EAPPEND",
-                    stream,
-                    "E",
-                    "PAYLOAD",
-                    "x".repeat(i % 500 == 7 ? 5_000 : 400),
-                    "TIMESTAMP",
-                    1_000 + i);
+            Object[] append = {
+                "EAPPEND",
+                stream,
+                "E",
+                "PAYLOAD",
+                "x".repeat(i % 500 == 7 ? 5_000 : 400),
+                "TIMESTAMP",
+                1_000 + i
+            };
+            for (RespReply reply = client.call(append);
+                    reply.isError();
+                    reply = client.call(append)) {
+                assertThat(reply.text())
+                        .as("small segments can outpace the index")
+                        .matches("(TRYAGAIN|MAILBOXFULL) .*");
+            }
             if (i % 50 == 7) {
                 selected.add(stream);
-            }
-            for (int replies = i % 100 == 99 ? 100 : 0; replies > 0; replies--) {
-                assertThat(client.receive().isError()).isFalse();
             }
         }
         RealCluster.await(
