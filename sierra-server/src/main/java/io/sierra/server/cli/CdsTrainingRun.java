@@ -72,6 +72,9 @@ final class CdsTrainingRun implements ServerLauncher {
         commands.addAll(
                 List.of(
                         "ESCAN training 0 0",
+                        "ESCAN training - +",
+                        "EFEED COUNT 2 FORMAT JSON",
+                        "EFEED STREAMPREFIX other- NAMES 1 Trained",
                         "ESVER training",
                         "EPSCAN 1 - + COUNT 1",
                         "EGET 00000000-0000-4000-8000-000000000000",
