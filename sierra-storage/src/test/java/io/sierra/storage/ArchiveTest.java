@@ -3,6 +3,7 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
@@ -28,6 +29,7 @@ import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.repair.RepairPlanner;
 import io.sierra.storage.repair.RepairRun;
@@ -41,6 +43,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -133,6 +136,37 @@ final class ArchiveTest {
     private ArchiveStatus move() {
         archiver.moveWhatIsDue();
         return archiver.status();
+    }
+
+    private List<Long> sequencesNamed(String name) throws IOException {
+        EventSelection named =
+                new EventSelection(
+                        Long.MIN_VALUE, Long.MAX_VALUE, List.of(TestEventFactory.utf8(name)));
+        List<Long> found = new ArrayList<>();
+        store.scanPartition(
+                0,
+                ScanRange.ascending(0, Long.MAX_VALUE).selecting(named),
+                10,
+                event -> found.add(event.partitionSequence()));
+        return found;
+    }
+
+    @Test
+    void filteredRead_indexesColdSegments_andThenNeedsOnlyTheSegmentsOfItsMatches()
+            throws IOException {
+        String first = "buckets/00000/catalogue/0000000000-0000000000.sel";
+        store.append(NewEvent.of("late-1", "Late", new byte[0]));
+        move();
+        disk.delete(first);
+        restart();
+        assertThat(disk.exists(first)).isFalse();
+        assertThat(sequencesNamed("Late")).containsExactly((long) EVENTS);
+        background.settle(SETTLE_LIMIT);
+
+        disk.mount(MOUNT, null);
+        restart();
+        assertThat(sequencesNamed("Late")).containsExactly((long) EVENTS);
+        assertThatThrownBy(() -> TestStore.payloads(store, 0)).isInstanceOf(IOException.class);
     }
 
     private void erase() throws IOException {

@@ -144,7 +144,7 @@ final class SelectionIndexTest {
             }
             assertThat(fixture.selectionFiles()).hasSize(1);
             assertThat(AtomicFile.read(fixture.disk, fixture.selectionFiles().getFirst()).length)
-                    .isLessThan(8 << 10);
+                    .isLessThan(200);
             for (long i = 0; i < 4_000; i += 199) {
                 assertThat(visited(fixture, i + "-")).contains(i);
             }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /** The sequences that a read must visit within a half-open range. Immutable. */
 public final class Candidates {
     /** With more than one candidate in this many events, visiting all events is faster. */
-    private static final int SCAN_RATIO = 3;
+    static final int SCAN_RATIO = 3;
 
     /** With more than one candidate in this many events, reading ahead in the file is faster. */
     private static final int READ_AHEAD_RATIO = 32;

@@ -3,6 +3,7 @@ package io.sierra.storage.selection.internal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
+import java.util.List;
 import org.agrona.collections.Int2ObjectHashMap;
 
 /** Collects the postings of one {@link Chunk}, from events or from shorter chunks. */
@@ -88,7 +89,24 @@ final class ChunkBuilder {
         }
     }
 
+    /**
+     * Drops the lists of a kind of term if each query for that kind would scan the chunk anyway.
+     */
+    private void dropUselessLists(int overflow) {
+        BitSet others = postings.get(overflow);
+        if (others != null && others.cardinality() * Candidates.SCAN_RATIO > count) {
+            for (int term : List.copyOf(postings.keySet())) {
+                if (term != overflow && Terms.overflowOf(term) == overflow) {
+                    postings.remove(term);
+                }
+            }
+            others.set(0, count);
+        }
+    }
+
     EncodedChunk build() {
+        dropUselessLists(Terms.OTHER_NAMES);
+        dropUselessLists(Terms.OTHER_CATEGORIES);
         byte[] encoded = Postings.encode(postings);
         int checksum = Postings.directoryChecksumOf(encoded, postings.size());
         return new EncodedChunk(
