@@ -7,7 +7,7 @@ import io.sierra.server.config.SettingsException;
 import io.sierra.server.text.internal.ControlCharacters;
 import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.TargetLocation;
-import io.sierra.storage.backup.internal.LossId;
+import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.Device;
@@ -123,7 +123,7 @@ final class RepairCommand extends StoreCommand {
             out().flush();
             if (plan.mayReuseVersions()) {
                 try (Device device = FileDevice.open(directory)) {
-                    LossId.create(device);
+                    IdFile.LOSS.create(device);
                 }
             }
             ReadProgress progress = newProgress(RepairRun.plannedBytes(store, plan));

@@ -13,7 +13,7 @@ import io.sierra.storage.backup.RecoveryPoints;
 import io.sierra.storage.backup.Restore;
 import io.sierra.storage.backup.TargetLocation;
 import io.sierra.storage.backup.internal.BackupDirectoryLayout;
-import io.sierra.storage.backup.internal.HistoryId;
+import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.backup.internal.LaterDeletions;
 import io.sierra.storage.check.EarlyEndMarker;
 import io.sierra.storage.io.Device;
@@ -183,7 +183,7 @@ final class RestoreCommand extends StoreCommand {
                 Restore.Result restored = outcome.result();
                 manifest = restored.manifest();
                 Map<Integer, String> offlineReasons = restored.offlineReasons();
-                HistoryId.create(device);
+                IdFile.HISTORY.create(device);
                 if (isDrill) {
                     RestoreDrillGuard.mark(device);
                 }

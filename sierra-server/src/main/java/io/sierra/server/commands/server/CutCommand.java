@@ -11,8 +11,7 @@ import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.Features;
 import io.sierra.storage.backup.LastBackup;
-import io.sierra.storage.backup.internal.HistoryId;
-import io.sierra.storage.backup.internal.LossId;
+import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.bucket.internal.EventClock;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiredRange;
@@ -224,10 +223,10 @@ public final class CutCommand extends ImmediateCommand {
             Map<String, UUID> ids = new TreeMap<>();
             // A restored cluster has a new store id, on which all nodes agree.
             if (client.node().clusterStatus() == null) {
-                HistoryId.of(directory).ifPresent(id -> ids.put("history", id));
+                IdFile.HISTORY.of(directory).ifPresent(id -> ids.put("history", id));
             }
             if (skipsUnavailable) {
-                LossId.of(directory).ifPresent(id -> ids.put("loss", id));
+                IdFile.LOSS.of(directory).ifPresent(id -> ids.put("loss", id));
             }
             return () -> write(snapshot, ids, /* addsTime= */ skipsUnavailable, client);
         } catch (IOException | RuntimeException e) {

@@ -1,0 +1,49 @@
+package io.sierra.storage.backup.internal;
+
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Device;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The files of a data directory whose random ids tell a backup that the store's past has changed.
+ */
+public enum IdFile {
+    /**
+     * Written by a restore. All copies that are restored from one target have the same store id,
+     * but only one copy may continue a continuous backup.
+     */
+    HISTORY("history-id"),
+
+    /**
+     * Written by a repair if new events may reuse lost stream versions. A network backup that holds
+     * the lost events cannot be continued with such events.
+     */
+    LOSS("loss-id");
+
+    private final String fileName;
+
+    IdFile(String fileName) {
+        this.fileName = fileName;
+    }
+
+    public void create(Device store) throws IOException {
+        AtomicFile.write(
+                store, fileName, (UUID.randomUUID() + "\n").getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Returns empty if the file does not exist. */
+    public Optional<UUID> of(Path directory) throws IOException {
+        try {
+            return Optional.of(
+                    UUID.nameUUIDFromBytes(Files.readAllBytes(directory.resolve(fileName))));
+        } catch (NoSuchFileException _) {
+            return Optional.empty();
+        }
+    }
+}
