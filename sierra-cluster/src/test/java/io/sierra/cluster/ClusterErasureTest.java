@@ -63,7 +63,11 @@ final class ClusterErasureTest {
 
     private static void eraseAll(LocalNode node) throws Exception {
         int partitionId = node.partitioning().partitionOf(CUSTOMER.defaultPartitionKey());
-        TestCluster.await("a leader is known", () -> node.failureOf(partitionId) == null);
+        TestCluster.await(
+                "the node has caught up",
+                () ->
+                        node.awaitLatestEnd(partitionId) == null
+                                && node.failureOf(partitionId) == null);
         EraseOrder tombstone =
                 Objects.requireNonNull(
                         EraseOrder.of(

@@ -79,11 +79,8 @@ final class ClusterManager {
     /** Interval at which free disk space is announced and target voters are recomputed. */
     private static final int TICKS_PER_HELLO = 200;
 
-    /** Interval at which tombstones are fetched for former replicas: one minute. */
-    private static final int TICKS_PER_ERASURES = 1_200;
-
-    /** Tick of the first tombstone fetch, by which time the other nodes are known. */
-    private static final int FIRST_TICK_OF_ERASURES = 100;
+    /** Interval at which tombstones are fetched for former replicas. */
+    private static final int TICKS_PER_ERASURES = 100;
 
     /** Delay that batches partition metadata for nodes without a replica. */
     private static final long BROADCAST_DELAY_MILLIS = 2;
@@ -461,7 +458,7 @@ final class ClusterManager {
                         .filter(id -> isStalled(id))
                         .forEach(id -> components.readIndex.find(id, (_, _) -> {}));
             }
-            if (ticks % TICKS_PER_ERASURES == FIRST_TICK_OF_ERASURES) {
+            if (ticks % TICKS_PER_ERASURES == 0) {
                 components.erasures.followLeftCopies();
             }
             if (ticks % TICKS_PER_HELLO == 0) {
