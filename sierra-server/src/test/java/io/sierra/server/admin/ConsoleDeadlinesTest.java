@@ -36,6 +36,12 @@ final class ConsoleDeadlinesTest {
             browser.await("tbody tr", "größe-201");
             browser.type("[name=prefix]", "other");
             browser.await(".empty:not([hidden])", "No pending deadlines");
+
+            client.callWithText("ELATER", "+2h", "bill-1", "Expired");
+            client.callWithText("ELATER", "+1h", "bill-2", "Expired");
+            browser.open(server.page() + "#/deadlines?prefix=bill-");
+            browser.await(".said", "2 pending deadlines, sorted by due time");
+            assertThat(browser.textOf("tbody tr:first-child")).contains("bill-2");
         }
     }
 }

@@ -11,7 +11,7 @@ const REFRESH_MILLIS = 5000;
 const PAGE_SIZE = 100;
 const PREVIEW_CHARACTERS = 100;
 
-/** The pending deadlines, a page at a time in the order of their stream IDs. */
+/** The pending deadlines: by due time if they fit on one page, and otherwise by stream ID, as ELATERS pages them. */
 export class DeadlinesView {
     #session;
     #place;
@@ -67,12 +67,16 @@ export class DeadlinesView {
             }
             this.#problem.replaceChildren();
             this.#none.hidden = page.deadlines.length > 0;
+            const isComplete = !after && !page.has_more;
+            if (isComplete) {
+                page.deadlines.sort((a, b) => Number(a.due) - Number(b.due));
+            }
             this.#table.show(page.deadlines.map(cellsOf));
             this.#next.hidden = !page.has_more;
             this.#next.href = changed(place, {after: page.has_more ? text(page.deadlines.at(-1).stream_id) : null});
             const total = await this.#total(place.options.get('prefix') ?? '');
             if (place === this.#place) {
-                this.#count.textContent = total;
+                this.#count.textContent = page.deadlines.length === 0 ? total : `${total}, sorted by ${isComplete ? 'due time' : 'stream'}`;
             }
         } catch (problem) {
             this.#problem.replaceChildren(failure(problem, () => this.#load()));

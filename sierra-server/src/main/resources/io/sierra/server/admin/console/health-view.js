@@ -174,13 +174,11 @@ export class HealthView {
     }
 
     #plot(fields, secondsPerValue, isCluster) {
-        let length = 0;
         for (const [name, plot] of Object.entries(this.#plots)) {
             const values = (fields.get(`lasthour_${name}`) || '0').split(',').map(Number);
-            length = values.length;
-            plot.show(values);
+            plot.show(values, secondsPerValue);
         }
-        this.#span.textContent = `The charts show the last ${duration(length * secondsPerValue)}, with one sample every ${secondsPerValue} seconds.`
+        this.#span.textContent = `The charts show one sample every ${secondsPerValue} seconds.`
             + (isCluster ? ' Command rates and latencies cover only this node.' : '');
     }
 }

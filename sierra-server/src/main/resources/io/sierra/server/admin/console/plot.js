@@ -1,4 +1,5 @@
 import {element} from './dom.js';
+import {duration} from './text.js';
 
 const SVG = 'http://www.w3.org/2000/svg';
 const WIDTH = 300;
@@ -13,9 +14,9 @@ export class Plot {
     #area = document.createElementNS(SVG, 'path');
     #value = element('strong');
     #most = element('small');
+    #start = element('span');
     #length;
     #shown;
-    #values = [];
 
     /**
      * @param length how many values there is room for
@@ -31,26 +32,23 @@ export class Plot {
         this.#area.setAttribute('class', 'area');
         picture.append(this.#area, this.#line);
         this.element = element('figure', {class: 'plot'},
-            element('figcaption', {}, element('span', {}, name), this.#value), picture, this.#most);
-    }
-
-    add(value) {
-        this.show([...this.#values, value].slice(-this.#length));
+            element('figcaption', {}, element('span', {}, name), this.#value), this.#most, picture,
+            element('small', {class: 'axis'}, this.#start, element('span', {}, 'now')));
     }
 
     /** All values, the oldest first; at least one. */
-    show(values) {
-        this.#values = values;
+    show(values, secondsPerValue) {
         const value = values.at(-1);
-        const most = Math.max(...this.#values);
-        const shown = Math.min(this.#length, Math.max(SHORTEST, this.#values.length));
+        const most = Math.max(...values);
+        const shown = Math.min(this.#length, Math.max(SHORTEST, values.length));
         const step = WIDTH / (shown - 1);
-        const start = shown - this.#values.length;
-        const points = this.#values.map((one, index) =>
+        const start = shown - values.length;
+        const points = values.map((one, index) =>
             `${((start + index) * step).toFixed(1)} ${(HEIGHT - (most > 0 ? one / most : 0) * HEIGHT).toFixed(1)}`);
         this.#line.setAttribute('d', `M${points.join('L')}`);
         this.#area.setAttribute('d', `M${(start * step).toFixed(1)} ${HEIGHT}L${points.join('L')}L${WIDTH} ${HEIGHT}z`);
         this.#value.textContent = this.#shown(value);
         this.#most.textContent = most > 0 ? `peak ${this.#shown(most)}` : 'no data yet';
+        this.#start.textContent = `${duration(shown * secondsPerValue)} ago`;
     }
 }

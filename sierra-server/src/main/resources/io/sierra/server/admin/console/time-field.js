@@ -42,7 +42,7 @@ class TimeField {
         this.#end = end;
         this.element = element('input', {placeholder: 'YYYY-MM-DD', autocomplete: 'off', change: () => {
             const isWrong = this.element.value.trim() !== '' && parseTime(this.element.value) === null;
-            this.element.setCustomValidity(isWrong ? 'Enter a time, day or month, such as 2015-03-31 14:00, 2015-03-31 or 2015-03.' : '');
+            this.element.setCustomValidity(isWrong ? 'Enter a time, day or month, as YYYY-MM-DD hh:mm, YYYY-MM-DD or YYYY-MM.' : '');
             if (this.element.reportValidity()) {
                 onChange();
             }
