@@ -117,16 +117,7 @@ public record BackupManifest(
 
     /** Returns this manifest for a backup in which a partition ends early. */
     BackupManifest asLagging() {
-        BackupManifest manifest =
-                new BackupManifest(
-                        FORMAT_VERSION_OF_LAGGING,
-                        id,
-                        store,
-                        finishedAt,
-                        isOfOneInstant,
-                        segments,
-                        partitions,
-                        "");
+        BackupManifest manifest = with(FORMAT_VERSION_OF_LAGGING, "");
         return manifest.withChecksum(manifest.computedChecksum());
     }
 
@@ -230,15 +221,12 @@ public record BackupManifest(
     }
 
     private BackupManifest withChecksum(String newChecksum) {
+        return with(formatVersion, newChecksum);
+    }
+
+    private BackupManifest with(int version, String newChecksum) {
         return new BackupManifest(
-                formatVersion,
-                id,
-                store,
-                finishedAt,
-                isOfOneInstant,
-                segments,
-                partitions,
-                newChecksum);
+                version, id, store, finishedAt, isOfOneInstant, segments, partitions, newChecksum);
     }
 
     private String computedChecksum() {
