@@ -55,6 +55,11 @@ final class IndexedScanner extends PartitionScanner {
     private long lastPrefetched;
     private int searches;
 
+    /** The last lookup of {@link #startOfTransaction}, which the scan usually needs next. */
+    private long locatedSequence = END;
+
+    private long locatedFrame;
+
     /** Creates a scanner with the range and the cursor of a scanner that has not started. */
     IndexedScanner(
             PartitionScanner plain,
@@ -130,6 +135,13 @@ final class IndexedScanner extends PartitionScanner {
                     void setReadAhead(boolean isSequential) {
                         IndexedScanner.this.setReadAhead(!candidates.isSparse());
                     }
+
+                    @Override
+                    void locate(long sequence, long[] found, int count) throws IOException {
+                        super.locate(sequence, found, count);
+                        locatedSequence = sequence;
+                        locatedFrame = found[0];
+                    }
                 };
         int stateRecords = 0;
         for (long steps = 0; back.isInRange(); steps++) {
@@ -173,7 +185,12 @@ final class IndexedScanner extends PartitionScanner {
 
     @Override
     void locate(long first, long[] found, int count) throws IOException {
-        super.locate(first, found, count);
+        if (count == 1 && first == locatedSequence) {
+            found[0] = locatedFrame;
+        } else {
+            super.locate(first, found, count);
+        }
+        locatedSequence = END;
         int segment = FrameLocation.segmentNumber(found[0]);
         if (found[0] != FrameLocation.NONE
                 && context.archived.areIn(segment)
