@@ -7,6 +7,8 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.internal.HeapPlan;
+import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
@@ -59,12 +61,17 @@ final class SelectionIndexTest {
     }
 
     private static List<Long> visited(SteppedStore fixture, String prefix) throws IOException {
+        return visited(fixture.store, 0, prefix);
+    }
+
+    /** Returns the sequences of the events that a feed with a prefix reads. */
+    static List<Long> visited(EventStore store, int partitionId, String prefix) throws IOException {
         Visited visited =
                 new Visited(
                         IndexQuery.of(List.of(), List.of(utf8(prefix))).ordered().withGaps(),
                         new ArrayList<>());
-        fixture.store.scanPartition(
-                0, ScanRange.ascending(0, Long.MAX_VALUE), Long.MAX_VALUE, visited);
+        store.scanPartition(
+                partitionId, ScanRange.ascending(0, Long.MAX_VALUE), Long.MAX_VALUE, visited);
         return visited.sequences;
     }
 
@@ -148,6 +155,63 @@ final class SelectionIndexTest {
             for (long i = 0; i < 4_000; i += 199) {
                 assertThat(visited(fixture, i + "-")).contains(i);
             }
+        }
+    }
+
+    @Test
+    void deletedLongLivedStream_addsOnlyItsOwnCategory() throws IOException {
+        try (SteppedStore fixture = withRareStream("account-1")) {
+            fixture.store.trimAll(StreamId.of("account-1"));
+            fixture.settle();
+            assertThat(visited(fixture, "invoice-")).containsExactly(6L, 46L, 86L, 99L, 100L, 101L);
+            fixture.compact();
+            fixture.restart();
+            fixture.settle();
+            assertThat(visited(fixture, "invoice-")).startsWith(6L, 46L, 86L);
+        }
+    }
+
+    @Test
+    void unreadableSegment_delaysOnlyItsOwnRebuild() throws IOException {
+        try (SteppedStore fixture = withRareStream("invoice-1")) {
+            List<String> files = fixture.selectionFiles();
+            fixture.disk.delete(files.get(0));
+            fixture.disk.delete(files.get(1));
+            fixture.restart();
+            fixture.unreadablePath = TestStore.dataFile(1);
+            assertThat(fixture.trySettle()).isFalse();
+            assertThat(fixture.selectionFiles())
+                    .contains(files.get(0))
+                    .doesNotContain(files.get(1));
+            fixture.unreadablePath = "";
+            fixture.settle();
+            assertThat(visited(fixture, "invoice-")).startsWith(7L, 47L, 87L);
+        }
+    }
+
+    @Test
+    void fullHeapShare_leavesTheOldestSegmentsToTheScan() throws IOException {
+        HeapPlan.CURRENT.configure(Share.SELECTION_INDEX, 4_000);
+        try (SteppedStore fixture = new SteppedStore(1, 10)) {
+            for (int i = 0; i <= 400; i++) {
+                append(fixture, i % 40 == 7 ? "invoice-1" : "order-1", "Added");
+            }
+            assertThat(visited(fixture, "invoice-"))
+                    .startsWith(0L, 1L)
+                    .endsWith(327L, 367L, 399L, 400L);
+            fixture.restart();
+            fixture.settle();
+            assertThat(visited(fixture, "invoice-"))
+                    .startsWith(0L, 1L)
+                    .containsSequence(327L, 367L);
+            assertThat(fixture.selectionFiles()).hasSize(10);
+
+            HeapPlan.CURRENT.configure(Share.SELECTION_INDEX, 0);
+            fixture.restart();
+            fixture.settle();
+            assertThat(visited(fixture, "invoice-")).hasSize(401);
+        } finally {
+            HeapPlan.CURRENT.configure(Share.SELECTION_INDEX, Long.MAX_VALUE);
         }
     }
 }

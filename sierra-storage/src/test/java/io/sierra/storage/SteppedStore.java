@@ -2,6 +2,7 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MemoryDevice;
@@ -22,6 +23,9 @@ public final class SteppedStore implements AutoCloseable {
 
     /** True to fail each attempt to open a file of the selection index. */
     public boolean lacksDescriptors;
+
+    /** The path of a file that cannot be opened for reading. */
+    public String unreadablePath = "";
 
     private final int partitions;
     private final int eventsPerPart;
@@ -46,6 +50,10 @@ public final class SteppedStore implements AutoCloseable {
                                     && arguments[0].toString().endsWith(".sel")) {
                                 throw new IOException("Too many open files");
                             }
+                            if (method.getName().equals("openForReading")
+                                    && arguments[0].equals(unreadablePath)) {
+                                throw new IOException("Input/output error");
+                            }
                             try {
                                 return method.invoke(disk, arguments);
                             } catch (InvocationTargetException e) {
@@ -61,6 +69,10 @@ public final class SteppedStore implements AutoCloseable {
                 background,
                 (InstantSource) () -> Instant.ofEpochMilli(nowMillis),
                 starts++);
+    }
+
+    public static PartitionKey keyOf(int partitionId) {
+        return TestStore.key(partitionId);
     }
 
     public void restart() throws IOException {

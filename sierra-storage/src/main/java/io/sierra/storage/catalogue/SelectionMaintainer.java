@@ -1,8 +1,10 @@
 package io.sierra.storage.catalogue;
 
+import io.sierra.storage.MetaFile;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.IndexOptions;
+import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.read.BucketReader;
@@ -12,16 +14,20 @@ import io.sierra.storage.selection.internal.SelectionFile;
 import io.sierra.storage.selection.internal.SelectionIndex;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,12 +59,18 @@ final class SelectionMaintainer implements SelectionIndex.Maintainer, AutoClosea
      */
     private final BackgroundTask readTask;
 
-    /** The segment that is being read, or whose file is not written yet. At most one entry. */
-    private final Map<Integer, CompletableFuture<SelectionBuilder>> rebuilds =
-            new ConcurrentHashMap<>();
+    /** The sealed segments that must be read, because their parts cannot be joined. */
+    private final NavigableSet<Integer> missing = new ConcurrentSkipListSet<>();
+
+    /** The segment that has been read, until its file is written. At most one entry. */
+    private final Map<Integer, SelectionBuilder> rebuilt = new ConcurrentHashMap<>();
+
+    /** The sealed segments that are known to be complete or {@link #missing}. */
+    private final BitSet examined = new BitSet();
 
     /** The files by segment, and by the id of the catalogue file of the same events. */
-    private final Map<Integer, Map<CatalogueFileId, SelectionFile>> files = new HashMap<>();
+    private final NavigableMap<Integer, Map<CatalogueFileId, SelectionFile>> files =
+            new TreeMap<>();
 
     private final Map<SelectionFile, IOException> unreadable = new ConcurrentHashMap<>();
 
@@ -68,6 +80,14 @@ final class SelectionMaintainer implements SelectionIndex.Maintainer, AutoClosea
     private final Set<Integer> wantedColdSegments = ConcurrentHashMap.newKeySet();
 
     private boolean isLoaded;
+    private long heapBytes;
+    private long maxHeapBytes;
+
+    /** Reads scan the earlier segments, whose chunk tables exceed the heap share. */
+    private int firstRetained;
+
+    /** The segment that {@link #readTask} tried last. Confined to that task. */
+    private int lastTried;
 
     SelectionMaintainer(
             Device device,
@@ -123,7 +143,12 @@ final class SelectionMaintainer implements SelectionIndex.Maintainer, AutoClosea
     void add(CatalogueFileId id, SelectionBuilder builder) {
         try {
             load();
-            if (!isComplete(id.firstSegment())) {
+            // Parts have many short chunks, which must not displace all sealed segments.
+            long partBytes =
+                    filesOf(id.firstSegment()).values().stream()
+                            .mapToLong(SelectionFile::heapBytes)
+                            .sum();
+            if (!isComplete(id.firstSegment()) && partBytes <= maxHeapBytes / 2) {
                 write(id, builder);
             }
         } catch (IOException e) {
@@ -139,42 +164,49 @@ final class SelectionMaintainer implements SelectionIndex.Maintainer, AutoClosea
         load();
         dropUnreadable();
         writeRebuilt();
-        for (int segment = sealed - 1; segment >= 0; segment--) {
-            if (isComplete(segment) || rebuilds.containsKey(segment)) {
-                continue;
+        for (int segment = examined.previousClearBit(sealed - 1);
+                segment >= 0;
+                segment = examined.previousClearBit(segment)) {
+            if (!isComplete(segment)) {
+                SelectionBuilder joined = joinParts(segment);
+                if (joined != null) {
+                    write(wholeOf(segment), joined);
+                    return true;
+                }
+                missing.add(segment);
             }
-            SelectionBuilder joined = joinParts(segment);
-            if (joined != null) {
-                write(wholeOf(segment), joined);
-                return true;
-            }
-            if (rebuilds.isEmpty()
-                    && (!reader.isArchived(segment) || wantedColdSegments.remove(segment))) {
-                rebuilds.put(segment, new CompletableFuture<>());
-                readTask.request();
-            }
+            examined.set(segment);
+        }
+        if (!missing.isEmpty()) {
+            readTask.request();
         }
         return false;
     }
 
     /** Keeps the result until the write succeeds, so that a full disk causes no further reads. */
     private void writeRebuilt() throws IOException {
-        for (Map.Entry<Integer, CompletableFuture<SelectionBuilder>> rebuild :
-                Map.copyOf(rebuilds).entrySet()) {
-            if (rebuild.getValue().isDone()) {
-                write(wholeOf(rebuild.getKey()), rebuild.getValue().join());
-                rebuilds.remove(rebuild.getKey());
-            }
+        for (Map.Entry<Integer, SelectionBuilder> entry : Map.copyOf(rebuilt).entrySet()) {
+            write(wholeOf(entry.getKey()), entry.getValue());
+            wantedColdSegments.remove(entry.getKey());
+            rebuilt.remove(entry.getKey());
         }
     }
 
+    /** Tries the segments in turn, newest first, so that an unreadable segment blocks no other. */
     private boolean readNext() throws IOException {
-        for (Map.Entry<Integer, CompletableFuture<SelectionBuilder>> rebuild :
-                rebuilds.entrySet()) {
-            if (!rebuild.getValue().isDone()) {
-                rebuild.getValue().complete(MappedPages.read(() -> readSegment(rebuild.getKey())));
-                task.request();
-            }
+        if (!rebuilt.isEmpty()) {
+            return false;
+        }
+        Optional<Integer> next =
+                Stream.concat(
+                                missing.headSet(lastTried).reversed().stream(),
+                                missing.reversed().stream())
+                        .filter(id -> !reader.isArchived(id) || wantedColdSegments.contains(id))
+                        .findFirst();
+        if (next.isPresent()) {
+            lastTried = next.get();
+            rebuilt.put(lastTried, MappedPages.read(() -> readSegment(lastTried)));
+            task.request();
         }
         return false;
     }
@@ -183,6 +215,8 @@ final class SelectionMaintainer implements SelectionIndex.Maintainer, AutoClosea
         if (isLoaded) {
             return;
         }
+        int buckets = MetaFile.readIfUndamaged(device).map(MetaFile::bucketCount).orElse(1);
+        maxHeapBytes = Share.SELECTION_INDEX.bytes() / buckets;
         for (String name : device.list(CatalogueFileId.directory(bucketId))) {
             Optional<CatalogueFileId> id =
                     CatalogueFileId.parse(
@@ -216,7 +250,8 @@ final class SelectionMaintainer implements SelectionIndex.Maintainer, AutoClosea
             // A read also fails if its file has just been replaced.
             if (files.values().stream().anyMatch(ofSegment -> ofSegment.values().remove(file))) {
                 warnOfRebuild(file.path(), cause);
-                selections.remove(file);
+                unload(file);
+                examined.clear();
                 device.delete(file.path());
             }
         }
@@ -266,7 +301,8 @@ final class SelectionMaintainer implements SelectionIndex.Maintainer, AutoClosea
 
     /** Adds a file, which supersedes the segment's parts from its own start on. */
     private void publish(CatalogueFileId id, SelectionFile file) throws IOException {
-        Map<CatalogueFileId, SelectionFile> ofSegment = filesOf(id.firstSegment());
+        Map<CatalogueFileId, SelectionFile> ofSegment =
+                files.computeIfAbsent(id.firstSegment(), _ -> new LinkedHashMap<>());
         List<SelectionFile> superseded = new ArrayList<>();
         for (CatalogueFileId other : List.copyOf(ofSegment.keySet())) {
             if (other.equals(id) || !id.isPart() || (isLoaded && other.part() >= id.part())) {
@@ -275,20 +311,50 @@ final class SelectionMaintainer implements SelectionIndex.Maintainer, AutoClosea
         }
         ofSegment.put(id, file);
         selections.add(file);
-        superseded.forEach(selections::remove);
+        heapBytes += file.heapBytes();
+        superseded.forEach(this::unload);
+        missing.remove(id.firstSegment());
+        examined.clear(id.firstSegment());
         for (SelectionFile old : superseded) {
             if (!old.path().equals(file.path())) {
                 device.delete(old.path());
             }
         }
+        while (heapBytes > maxHeapBytes) {
+            evictOldestSegment();
+        }
+    }
+
+    /** Keeps the file of a whole segment, for a restart with a larger heap. */
+    private void evictOldestSegment() throws IOException {
+        if (firstRetained == 0) {
+            LOG.warn(
+                    "the selection index of bucket {} exceeds its heap share, so filtered reads"
+                            + " scan the oldest segments: give the server more memory",
+                    bucketId);
+        }
+        firstRetained = Math.max(firstRetained, files.firstKey() + 1);
+        missing.headSet(firstRetained).clear();
+        Map<CatalogueFileId, SelectionFile> evicted = files.pollFirstEntry().getValue();
+        evicted.values().forEach(this::unload);
+        for (CatalogueFileId id : evicted.keySet()) {
+            if (id.isPart()) {
+                device.delete(pathOf(id));
+            }
+        }
+    }
+
+    private void unload(SelectionFile file) {
+        selections.remove(file);
+        heapBytes -= file.heapBytes();
     }
 
     private Map<CatalogueFileId, SelectionFile> filesOf(int segment) {
-        return files.computeIfAbsent(segment, _ -> new LinkedHashMap<>());
+        return files.getOrDefault(segment, Map.of());
     }
 
     private boolean isComplete(int segment) {
-        return filesOf(segment).containsKey(wholeOf(segment));
+        return segment < firstRetained || filesOf(segment).containsKey(wholeOf(segment));
     }
 
     private CatalogueFileId wholeOf(int segment) {

@@ -36,6 +36,8 @@ public final class HeapPlan {
     /** A use of the heap, with the divisor of the heap size and the bytes that limit it. */
     public enum Share {
         INDEXES(Kind.RETAINED, 4),
+        /** The chunk tables. The cached search results are softly referenced. */
+        SELECTION_INDEX(Kind.RETAINED, 64),
         STREAM_VERSIONS(Kind.RETAINED, 16),
         /** Gets what the large shares leave, and yields it to tombstones and deadlines. */
         READ_CACHE(Kind.RETAINED, 1),

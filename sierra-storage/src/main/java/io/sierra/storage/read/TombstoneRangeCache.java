@@ -7,7 +7,9 @@ import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.selection.internal.TombstoneRanges;
 import java.io.IOException;
+import java.lang.ref.SoftReference;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -20,8 +22,8 @@ final class TombstoneRangeCache {
     private final BucketIndex index;
     private final Supplier<FrameCursor> cursors;
 
-    /** By partition id. A race only repeats reads. */
-    private final Map<Integer, Known> known = new ConcurrentHashMap<>();
+    /** By partition id. A race or a cleared reference only repeats reads. */
+    private final Map<Integer, SoftReference<Known>> known = new ConcurrentHashMap<>();
 
     /** The ranges of the tombstones with a half-open range of numbers. */
     private record Known(long first, long end, TombstoneRanges ranges) {}
@@ -44,7 +46,11 @@ final class TombstoneRangeCache {
         FoundEvent found = new FoundEvent();
         long start =
                 index.lastSequenceUpTo(partitionId, sequence, found) < 0 ? 0 : found.location();
-        Known read = known.getOrDefault(partitionId, new Known(end, end, TombstoneRanges.NONE));
+        SoftReference<Known> cached = known.get(partitionId);
+        Known read =
+                Objects.requireNonNullElse(
+                        cached == null ? null : cached.get(),
+                        new Known(end, end, TombstoneRanges.NONE));
         try (FrameCursor cursor = cursors.get()) {
             for (int reads = 0; reads < MAX_READS; reads++) {
                 boolean isNew = read.end < end;
@@ -63,7 +69,7 @@ final class TombstoneRangeCache {
                                 Math.min(read.first, number),
                                 Math.max(read.end, number + 1),
                                 ranges);
-                known.put(partitionId, read);
+                known.put(partitionId, new SoftReference<>(read));
             }
         } catch (SharedThreads.InArchiveException e) {
             throw e;

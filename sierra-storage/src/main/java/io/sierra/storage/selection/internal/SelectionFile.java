@@ -24,6 +24,10 @@ public final class SelectionFile {
 
     private static final int FOOTER_BYTES = 3 * Integer.BYTES;
 
+    // Estimates, which include the entries in the maps that refer to a file or chunk.
+    private static final int HEAP_BYTES_PER_FILE = 500;
+    private static final int HEAP_BYTES_PER_CHUNK = 170;
+
     private final Device device;
     private final String path;
     private final List<StoredChunk> chunks = new ArrayList<>();
@@ -106,6 +110,10 @@ public final class SelectionFile {
 
     public String path() {
         return path;
+    }
+
+    public long heapBytes() {
+        return HEAP_BYTES_PER_FILE + (long) HEAP_BYTES_PER_CHUNK * chunks.size();
     }
 
     List<StoredChunk> chunks() {

@@ -2,6 +2,7 @@ package io.sierra.storage.selection.internal;
 
 import io.sierra.storage.selection.internal.SelectionFile.StoredChunk;
 import java.io.IOException;
+import java.lang.ref.SoftReference;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -43,7 +44,7 @@ public final class SelectionIndex {
         final NavigableMap<Long, StoredChunk> chunks = new ConcurrentSkipListMap<>();
 
         /** A reader asks again for each page. Races are benign, because results are immutable. */
-        final @Nullable Result[] results = new @Nullable Result[CACHED_RESULTS];
+        final @Nullable SoftReference<?>[] results = new SoftReference<?>[CACHED_RESULTS];
 
         int nextResult;
     }
@@ -107,13 +108,16 @@ public final class SelectionIndex {
     }
 
     private static Candidates cached(Partition partition, Search search) throws IOException {
-        for (Result result : partition.results) {
-            if (result != null && result.search.equals(search)) {
+        for (SoftReference<?> cached : partition.results) {
+            if (cached != null
+                    && cached.get() instanceof Result result
+                    && result.search.equals(search)) {
                 return result.candidates;
             }
         }
         Result result = new Result(search, search.run());
-        partition.results[Math.floorMod(partition.nextResult++, CACHED_RESULTS)] = result;
+        partition.results[Math.floorMod(partition.nextResult++, CACHED_RESULTS)] =
+                new SoftReference<>(result);
         return result.candidates;
     }
 
@@ -149,12 +153,25 @@ public final class SelectionIndex {
             named.and(categorized);
             found.or(named);
             if (query.additional().contains(Terms.GAPS)) {
-                tombstones.trimmed().addTo(found, chunk);
+                found.or(possiblyExpired());
             }
             if (query.isOrdered() && endsWithPeak) {
                 found.set(chunk.lastOffset(), chunk.count());
             }
             return new Candidates(chunk, found);
+        }
+
+        private BitSet possiblyExpired() throws IOException {
+            BitSet trimmed = new BitSet();
+            tombstones.trimmed().addTo(trimmed, stored.chunk());
+            if (!trimmed.isEmpty() && !tombstones.categories().contains(Terms.NONE)) {
+                BitSet listed = new BitSet();
+                stored.decode(
+                        term -> term == Terms.GAPS || tombstones.categories().contains(term),
+                        (offsets, _) -> listed.or(offsets));
+                trimmed.and(listed);
+            }
+            return trimmed;
         }
 
         private BitSet allIfEmpty(Set<Integer> terms) {

@@ -1,6 +1,10 @@
 package io.sierra.storage.selection.internal;
 
 import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.Set;
 
 /**
  * The sequences that the tombstones of a partition may have changed. Queries add these sequences
@@ -8,20 +12,37 @@ import io.sierra.storage.erase.Erasure;
  *
  * @param trimmed the sequences in which application events may have expired
  * @param lastExpired the last sequence that any trim covers, including the server's bookkeeping
+ * @param categories the terms that list all expired events; includes {@link Terms#NONE} if unknown
  */
-public record TombstoneRanges(SequenceRanges trimmed, SequenceRanges erased, long lastExpired) {
+public record TombstoneRanges(
+        SequenceRanges trimmed, SequenceRanges erased, long lastExpired, Set<Integer> categories) {
     public static final TombstoneRanges NONE =
-            new TombstoneRanges(SequenceRanges.NONE, SequenceRanges.NONE, -1);
+            new TombstoneRanges(
+                    SequenceRanges.NONE, SequenceRanges.NONE, -1, Set.of(Terms.OTHER_CATEGORIES));
+
+    private static final int MAX_CATEGORIES = 32;
 
     public TombstoneRanges with(Erasure tombstone) {
         long first = tombstone.firstSequence();
         long last = tombstone.lastSequence();
         if (tombstone.expiry() == null) {
-            return new TombstoneRanges(trimmed, erased.with(first, last), lastExpired);
+            return new TombstoneRanges(trimmed, erased.with(first, last), lastExpired, categories);
         }
         return new TombstoneRanges(
                 tombstone.isBookkeeping() ? trimmed : trimmed.with(first, last),
                 erased,
-                Math.max(lastExpired, last));
+                Math.max(lastExpired, last),
+                categoriesWith(tombstone));
+    }
+
+    /** Includes bookkeeping, because a feed reports every gap within a trimmed range. */
+    private Set<Integer> categoriesWith(Erasure trim) {
+        byte[] start =
+                trim.expiry() instanceof Expiry.Prefix prefix
+                        ? prefix.prefix().getBytes(StandardCharsets.UTF_8)
+                        : trim.streamId().utf8();
+        Set<Integer> all = new HashSet<>(categories);
+        all.add(Terms.ofCategory(start, start.length));
+        return all.size() > MAX_CATEGORIES ? Set.of(Terms.NONE) : Set.copyOf(all);
     }
 }
