@@ -230,6 +230,75 @@ final class PartitionRemovalTest {
     }
 
     @Test
+    void partitionThatReturnsWithOtherEvents_isIndexedAgain() throws IOException {
+        assertThat(SelectionIndexTest.visited(store, MOVED, "invoice-")).doesNotContain(0L);
+        finish(start());
+        stage(TestStore.key(MOVED), TestEventFactory.event("invoice-1", ""));
+        commit(MOVED);
+        assertIndexFindsInvoice(0);
+    }
+
+    /**
+     * A partition that is recovered from another survivor replaces this node's uncommitted entries.
+     */
+    @Test
+    void sequenceThatALaterTermReuses_isIndexedWithItsNewEvent() throws IOException {
+        close();
+        MemoryDevice follower = disk.copy();
+        open();
+        assertThat(logs().promise(MOVED, 2 * TERM)).isTrue();
+        assertThat(
+                        bucket().stage(
+                                        TestStore.key(MOVED),
+                                        List.of(TestEventFactory.event("invoice-1", "")),
+                                        2 * TERM,
+                                        0))
+                .isInstanceOf(AppendResult.Appended.class);
+        commit(MOVED);
+        EncodedEntry replacement = logs().read(MOVED, bucket().lastLogIndex(MOVED), 1).getFirst();
+        close();
+
+        disk = follower;
+        open();
+        stage(TestStore.key(MOVED), TestStore.event(MOVED, "discarded"));
+        sealSegment(KEPT);
+        assertThat(logs().promise(MOVED, 2 * TERM) && logs().append(replacement)).isTrue();
+        commit(MOVED);
+        bucket().forgetAppends(MOVED);
+        assertIndexFindsInvoice(moved.size());
+    }
+
+    private void sealSegment(int partitionId) throws IOException {
+        for (int before = bucket().status().segments(); bucket().status().segments() == before; ) {
+            assertThat(
+                            bucket().stage(
+                                            TestStore.key(partitionId),
+                                            List.of(
+                                                    TestStore.event(
+                                                            partitionId, "y".repeat(8_000))),
+                                            logs().promised(partitionId),
+                                            0))
+                    .isInstanceOf(AppendResult.Appended.class);
+            commit(partitionId);
+        }
+        background.settle(500);
+    }
+
+    private void assertIndexFindsInvoice(long sequence) throws IOException {
+        assertThat(SelectionIndexTest.visited(store, MOVED, "invoice-")).contains(sequence);
+        sealSegment(MOVED);
+        assertThat(SelectionIndexTest.visited(store, MOVED, "invoice-"))
+                .contains(sequence)
+                .doesNotContain(sequence + 1);
+        close();
+        open();
+        background.settle(500);
+        assertThat(SelectionIndexTest.visited(store, MOVED, "invoice-"))
+                .contains(sequence)
+                .doesNotContain(sequence + 1);
+    }
+
+    @Test
     void erasureDuringTheRemoval_isCompactedAfterwards() throws IOException {
         PartitionRemoval removal = start();
         eraseKept();

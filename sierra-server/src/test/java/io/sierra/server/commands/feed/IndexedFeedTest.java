@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.FeedToken;
 import io.sierra.protocol.reply.AppendResult;
@@ -16,6 +17,7 @@ import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.SteppedStore;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.selection.internal.IndexQuery;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.ScaledTest;
 import java.io.IOException;
@@ -25,7 +27,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -72,6 +76,86 @@ final class IndexedFeedTest {
             }
         }
         assertThat(indexedReads).isLessThan(scannedReads);
+    }
+
+    /** Beyond the lookahead, only the indexed feed still delivers in the order of the appends. */
+    @ParameterizedTest
+    @CsvSource({"2048,false", "2048,true", "3000,true"})
+    void futureDatedEvents_doNotHoldTheirPartitionBack(int count, boolean isIndexed)
+            throws IOException {
+        try (SteppedStore fixture = new SteppedStore(2, 500)) {
+            appendTo(fixture, 1, "invoice-1", NewEvent.NOW);
+            for (int i = 0; i < count; i++) {
+                appendTo(fixture, 0, "order-1", fixture.nowMillis + 1_000_000);
+            }
+            appendTo(fixture, 1, "invoice-1", NewEvent.NOW);
+            appendTo(fixture, 0, "invoice-2", NewEvent.NOW);
+            appendTo(fixture, 1, "invoice-1", NewEvent.NOW);
+            assertThat(positionsOf(invoices(fixture.store, isIndexed, 0, count + 1, 3)))
+                    .containsExactly("1:0", "1:1", "0:" + count, "1:2");
+        }
+    }
+
+    @Test
+    void pageWithinADeletedStreamsRange_isExpiredAsWithAScan() throws IOException {
+        try (SteppedStore fixture = new SteppedStore(1, 100)) {
+            for (int i = 0; i <= 100; i++) {
+                appendTo(
+                        fixture,
+                        0,
+                        i % 40 == 7 ? "account-1" : i == 30 ? "$processor-1" : "order-1",
+                        NewEvent.NOW);
+            }
+            fixture.store.trimAll(StreamId.of("account-1"));
+            fixture.store.trimAll(StreamId.of("$processor-1"));
+            fixture.compact(); // a page ignores the tombstones beyond its end
+
+            for (int first = 0; first < 90; first++) {
+                assertThat(
+                                invoices(fixture.store, /* isIndexed= */ true, first, first + 10)
+                                        .skipsExpired())
+                        .as("from %d", first)
+                        .isEqualTo(
+                                invoices(fixture.store, /* isIndexed= */ false, first, first + 10)
+                                        .skipsExpired());
+            }
+            assertThat(invoices(fixture.store, /* isIndexed= */ true, 40, 50).skipsExpired())
+                    .isTrue();
+        }
+    }
+
+    private static void appendTo(SteppedStore fixture, int partitionId, String stream, long time) {
+        fixture.nowMillis++;
+        NewEvent event =
+                new NewEvent(
+                        StreamId.of(stream),
+                        "Added".getBytes(UTF_8),
+                        null,
+                        ExpectedVersion.any(),
+                        time,
+                        new byte[0],
+                        new byte[0]);
+        PartitionKey key =
+                fixture.store.partitioning().partitionCount() == 1
+                        ? fixture.store.partitionKeyOf(event.streamId())
+                        : SteppedStore.keyOf(partitionId);
+        assertThat(fixture.store.append(key, List.of(event)))
+                .isInstanceOf(AppendResult.Appended.class);
+        fixture.settle();
+    }
+
+    private static FeedPage invoices(EventStore store, boolean isIndexed, long first, long... ends)
+            throws IOException {
+        EventFilter filter = EventMatcher.of(List.of(), List.of("invoice-".getBytes(UTF_8)));
+        FeedToken token = FeedToken.atStart(0, ends.length);
+        Arrays.fill(token.next(), first);
+        PageLimit limit = new PageLimit(100, 1 << 20, /* isJson= */ false);
+        return new FeedMerger(
+                        store.reader(),
+                        isIndexed ? filter : filter.withQuery(IndexQuery.ALL),
+                        limit,
+                        new FeedSession())
+                .merge(token, ends);
     }
 
     private <T> T pick(List<T> choices) {
