@@ -36,10 +36,14 @@ public final class OlderClientProgram implements Function<String, Map<String, St
 
     @Override
     public Map<String, String> apply(String node) {
-        try (SierraClient client =
-                SierraClient.builder().nodes(node).patience(Duration.ofSeconds(2)).connect()) {
-            TypedEvents<Event> events =
-                    client.store(EventTypes.of(Event.class, new JacksonCodec(new ObjectMapper())));
+        try (SierraClient client = SierraClient.builder().nodes(node).connect();
+                SierraClient shortTimeout =
+                        SierraClient.builder()
+                                .nodes(node)
+                                .patience(Duration.ofSeconds(2))
+                                .connect()) {
+            var types = EventTypes.of(Event.class, new JacksonCodec(new ObjectMapper()));
+            TypedEvents<Event> events = client.store(types);
             CommandHandler<String, Count, Event> remembering = events.handler(RULES);
             for (String stream : List.of("trimmed", "remembered", "deleted")) {
                 events.append(stream, ExpectedVersion.empty(), List.of(ONE, ONE, ONE, ONE, ONE));
@@ -60,7 +64,15 @@ public final class OlderClientProgram implements Function<String, Map<String, St
             note(
                     "two events",
                     () -> events.append("deleted", ExpectedVersion.empty(), List.of(ONE, ONE)));
-            note("deleted", () -> events.handler(RULES).handle("deleted", "count").state());
+            // Only this call waits for its timeout.
+            note(
+                    "deleted",
+                    () ->
+                            shortTimeout
+                                    .store(types)
+                                    .handler(RULES)
+                                    .handle("deleted", "count")
+                                    .state());
             note("used again", () -> events.handler(RULES).state("deleted"));
         }
         return seen;

@@ -122,8 +122,8 @@ final class ClusterExpiryTest {
         try (TestCluster cluster = new TestCluster(directory, NODES)) {
             cluster.store = cluster.store.withPartitioning(2, 1).withEraseDelayMillis(0);
             cluster.startAll();
-            append(cluster.node(0), SENSOR, 1);
             awaitVoter(cluster, 2);
+            append(cluster.node(0), SENSOR, 1);
             trim(cluster.node(0), SENSOR, 1); // the first tombstone requires all nodes
             awaitDone(cluster.node(0), NODES);
             append(cluster.node(2), SENSOR, 10);

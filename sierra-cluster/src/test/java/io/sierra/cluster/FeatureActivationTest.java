@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -73,7 +74,9 @@ final class FeatureActivationTest {
 
             cluster.start(2);
             awaitLast(cluster, true);
-            TestCluster.await("the stream is taken over", () -> isTakenOver(cluster, own));
+            TestCluster.await(
+                    "the stream is taken over",
+                    () -> isAppended(() -> appendToUsers(cluster, own)));
             for (int node = 0; node < NODES; node++) {
                 assertThat(featuresOf(cluster, node)).contains(Features.TAKEOVERS);
             }
@@ -81,9 +84,9 @@ final class FeatureActivationTest {
     }
 
     /** Used in a retry loop, because the leader may not know yet that all nodes are up. */
-    private static boolean isTakenOver(TestCluster cluster, PartitionKey own) {
+    private static boolean isAppended(Callable<AppendResult> append) {
         try {
-            return appendToUsers(cluster, own) instanceof AppendResult.Appended;
+            return append.call() instanceof AppendResult.Appended;
         } catch (Exception e) {
             throw new AssertionError(e);
         }
@@ -140,7 +143,8 @@ final class FeatureActivationTest {
 
             cluster.start(2);
             awaitLast(cluster, true);
-            assertThat(appendLongId(cluster, 0)).isInstanceOf(AppendResult.Appended.class);
+            TestCluster.await(
+                    "the long id is accepted", () -> isAppended(() -> appendLongId(cluster, 0)));
             for (int node = 0; node < NODES; node++) {
                 assertThat(featuresOf(cluster, node)).contains(Features.LONG_IDS);
             }

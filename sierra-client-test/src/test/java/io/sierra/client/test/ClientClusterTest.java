@@ -25,6 +25,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -195,8 +198,10 @@ class ClientClusterTest {
                                     .connect()) {
                 TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
                 Appended appended = orders.append("s", ExpectedVersion.any(), PLACED);
+                awaitMapRequest(cluster, 0);
                 try (RespClient other = cluster.connect(1)) {
-                    other.call("EPSEQ", String.valueOf(appended.partition()));
+                    String partition = String.valueOf(appended.partition());
+                    ProcessorTest.await(() -> !other.call("EPSEQ", partition).startsWith("-"));
                 }
                 // A raw command may concern any partition, so all other nodes now need a barrier.
                 client.command("DBSIZE").join();
@@ -208,11 +213,24 @@ class ClientClusterTest {
         }
     }
 
+    /** Waits for the INFO of a client's background discovery, which needs a quorum to start. */
+    private static void awaitMapRequest(RealCluster cluster, int node) throws IOException {
+        AtomicLong ownCalls = new AtomicLong();
+        try (RespClient operator = cluster.connect(node)) {
+            ProcessorTest.await(() -> callsOf(operator, "info") > ownCalls.getAndIncrement());
+        }
+    }
+
+    private static long callsOf(RespClient operator, String command) throws IOException {
+        Matcher calls =
+                Pattern.compile("cmdstat_" + command + ":calls=(\\d+)")
+                        .matcher(operator.call("INFO", "commandstats"));
+        return calls.find() ? Long.parseLong(calls.group(1)) : 0;
+    }
+
     private static long barriersAt(RealCluster cluster, int node) throws IOException {
         try (RespClient operator = cluster.connect(node)) {
-            String statistics = operator.call("INFO", "commandstats");
-            return Long.parseLong(
-                    statistics.replaceFirst("(?s).*cmdstat_epseq:calls=(\\d+).*", "$1"));
+            return callsOf(operator, "epseq");
         }
     }
 

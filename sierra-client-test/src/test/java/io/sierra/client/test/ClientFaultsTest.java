@@ -226,7 +226,11 @@ class ClientFaultsTest {
     void append_noReply_distinguishesUnknownOutcomeFromUnavailable() throws IOException {
         try (SierraClient client = connect(SHORT_TIMEOUT, first)) {
             TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
-            orders.append(stream, ExpectedVersion.any(), PLACED);
+            // The first append also opens a connection, which can outlast the short timeout.
+            ProcessorTest.await(() ->
+                    orders.appendAsync(stream, ExpectedVersion.any(), List.of(PLACED))
+                            .handle((_, failure) -> failure == null)
+                            .join());
             first.gate.close();
             assertThatThrownBy(() -> orders.append(stream, ExpectedVersion.any(), PLACED))
                     .isInstanceOf(OutcomeUnknownException.class)

@@ -18,6 +18,8 @@ class PreviousReleaseTest {
                     // The next two restart clusters, which takes too long to run a second time.
                     "ClientClusterTest",
                     "ConsumerGroupTest#workers_surviveNodeRestarts_andStoreEachResultOnce",
+                    // Its setup must finish in 300 ms. The current version has the same assertions.
+                    "ClientFaultsTest#append_noReply_distinguishesUnknownOutcomeFromUnavailable",
                     "simulation", // depends on internal classes
                     "ArgumentParserTest", // tests a package-private class
                     "OlderClientTest"); // does not use the current client

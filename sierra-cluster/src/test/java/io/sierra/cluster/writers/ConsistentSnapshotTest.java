@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -70,7 +71,7 @@ final class ConsistentSnapshotTest {
                 int before = chains.getFirst().size();
                 TestCluster.await("clients go on", () -> chains.getFirst().size() > before + 20);
                 List<Integer> acknowledged = chains.stream().map(List::size).toList();
-                ConsistentSnapshot snapshot = cluster.node(i % NODES).consistentSnapshot();
+                ConsistentSnapshot snapshot = awaitPointInTime(cluster.node(i % NODES));
                 snapshots.add(snapshot);
                 for (int client = 0; client < CLIENTS; client++) {
                     int size = acknowledged.get(client);
@@ -89,6 +90,16 @@ final class ConsistentSnapshotTest {
                 chains.forEach(chain -> assertIsPrefix(snapshot, chain));
             }
         }
+    }
+
+    /** Repeats the snapshot, because busy nodes may fail to pause within the same 250 ms. */
+    private static ConsistentSnapshot awaitPointInTime(LocalNode node) throws IOException {
+        long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        ConsistentSnapshot snapshot;
+        do {
+            snapshot = node.consistentSnapshot();
+        } while (!snapshot.isOfOneInstant() && System.nanoTime() - end < 0);
+        return snapshot;
     }
 
     private static boolean has(ConsistentSnapshot snapshot, AppendResult.Appended event) {

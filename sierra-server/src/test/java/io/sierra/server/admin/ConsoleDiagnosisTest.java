@@ -31,7 +31,9 @@ final class ConsoleDiagnosisTest {
     /** Stops the refreshes, numbers the visible controls, and records clicks instead of acting. */
     private static final String MARK_CONTROLS =
             """
-            (() => {
+            (async () => {
+                const {Reader} = await import('/console/resp.js');
+                Reader.prototype.feed = () => {}; // a late reply would redraw the controls
                 for (let id = setTimeout(() => {}); id > 0; id--) clearInterval(id);
                 const scope = document.querySelector('dialog[open]') ?? document;
                 const controls = [...scope.querySelectorAll('a[href], button, input, select, textarea, summary')]
@@ -102,6 +104,7 @@ final class ConsoleDiagnosisTest {
         browser.look(width, 844, /* isDark= */ false);
         browser.open(server.page() + "#/health");
         browser.await(".notes", "Consumer group billing: 1 stream delayed.");
+        browser.await(".tiles", "Free disk space"); // arrives on another connection
         assertThat(browser.textOf(".verdict")).endsWith("problems need attention");
         assertThat(browser.textOf(".tiles"))
                 .containsPattern("(?s)Free disk space\n\\d.*Version\n\\w");
@@ -173,7 +176,7 @@ final class ConsoleDiagnosisTest {
         }
         int count = Integer.parseInt(browser.evaluate(MARK_CONTROLS));
         for (int index = 0; index < count; index++) {
-            browser.click("[data-control='" + index + "']");
+            browser.clickOnce("[data-control='" + index + "']");
         }
         assertThat(browser.evaluate("[...clicked].filter(Boolean).length"))
                 .as(view)

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
+import io.sierra.storage.TestPorts;
 import io.sierra.testing.SystemTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,9 +33,9 @@ class ImportProcessTest {
         Path file = directory.resolve("events.jsonl");
         Files.write(file, lines());
         Path data = directory.resolve("data");
-        try (ServerProcess server = ServerProcess.start(data);
-                ServerProcess importing = importFrom(file, server.address().getPort())) {
-            int port = server.address().getPort();
+        int port = TestPorts.forNodes(1);
+        try (ServerProcess server = ServerProcess.startAt(data, "127.0.0.1:" + port);
+                ServerProcess importing = importFrom(file, port)) {
             long stored = awaitEvents(server, EVENTS / 10);
             server.kill();
             assertThat(stored).as("killed in the middle").isLessThan(EVENTS);
@@ -50,7 +51,9 @@ class ImportProcessTest {
     }
 
     private static ServerProcess importFrom(Path file, int port) throws Exception {
-        return ServerProcess.launch("import", file.toString(), "--address", "127.0.0.1:" + port);
+        // On a busy machine, a restart can outlast the default retry period.
+        return ServerProcess.launch(
+                "import", file.toString(), "--retry-seconds=120", "--address", "127.0.0.1:" + port);
     }
 
     private static void assertSecondImportAddsNothing(Path file, int port) throws Exception {

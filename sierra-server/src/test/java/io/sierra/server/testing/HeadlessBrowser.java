@@ -37,10 +37,32 @@ public final class HeadlessBrowser implements AutoCloseable {
     private static final String FIND_POINT =
             """
             (target => {
+                if (!target) return '';
                 target.scrollIntoView({block: 'nearest', inline: 'nearest'});
                 const points = [...target.getClientRects()].flatMap(box => [0.5, 0.9].map(
                         share => [box.left + share * box.width, box.top + box.height / 2]));
                 return points.find(point => target.contains(document.elementFromPoint(...point)))?.join() ?? '';
+            })
+            """;
+
+    /**
+     * A function that cancels the next click if it misses the selected element, and otherwise
+     * clears {@code isClickPending}. A disabled element receives no click.
+     */
+    private static final String GUARD_CLICK =
+            """
+            (selector => {
+                removeEventListener('click', window.clickGuard, true);
+                window.isClickPending = !document.querySelector(selector)?.disabled;
+                window.clickGuard = event => {
+                    if (document.querySelector(selector)?.contains(event.target)) {
+                        window.isClickPending = false;
+                    } else if (window.isClickPending) {
+                        event.preventDefault();
+                        event.stopImmediatePropagation();
+                    }
+                };
+                addEventListener('click', window.clickGuard, true);
             })
             """;
 
@@ -204,17 +226,48 @@ public final class HeadlessBrowser implements AutoCloseable {
         call(session, "Input.insertText", parameters().put("text", text));
     }
 
-    /** Scrolls to an element and clicks it with the mouse. Fails if a user could not reach it. */
+    /**
+     * Scrolls to an element and clicks it with the mouse. Tries again if a refresh moves or
+     * replaces the element before the click arrives. Fails if a user could not reach it.
+     */
     public void click(String selector) {
-        String point = evaluate(FIND_POINT + "(document.querySelector(" + quoted(selector) + "))");
+        long end = System.nanoTime() + TIMEOUT.toNanos();
+        do {
+            String point =
+                    evaluate(GUARD_CLICK + "(" + quoted(selector) + ");" + findPoint(selector));
+            if (!point.isEmpty()) {
+                clickAt(point);
+                if (!Boolean.parseBoolean(evaluate("window.isClickPending"))) {
+                    return;
+                }
+            }
+        } while (System.nanoTime() < end);
+        throw unreachable(selector);
+    }
+
+    /** Like {@link #click} with a single attempt, for an element that cannot move. */
+    public void clickOnce(String selector) {
+        String point = evaluate(findPoint(selector));
         if (point.isEmpty()) {
-            throw new AssertionError(
-                    selector
-                            + " is outside the window or covered: "
-                            + evaluate(
-                                    "document.querySelector(%s).outerHTML"
-                                            .formatted(quoted(selector))));
+            throw unreachable(selector);
         }
+        clickAt(point);
+    }
+
+    private static String findPoint(String selector) {
+        return FIND_POINT + "(document.querySelector(" + quoted(selector) + "))";
+    }
+
+    private AssertionError unreachable(String selector) {
+        return new AssertionError(
+                selector
+                        + " is missing, outside the window or covered: "
+                        + evaluate(
+                                "document.querySelector(%s)?.outerHTML"
+                                        .formatted(quoted(selector))));
+    }
+
+    private void clickAt(String point) {
         for (String type : List.of("mousePressed", "mouseReleased")) {
             call(
                     session,
@@ -231,7 +284,7 @@ public final class HeadlessBrowser implements AutoCloseable {
     /** Clicks on an element that loads a page, and waits for that page. */
     public void clickAndAwaitLoad(String selector) {
         loads.drainPermits();
-        click(selector);
+        clickOnce(selector);
         awaitLoad("the page after a click on " + selector);
     }
 

@@ -1,5 +1,6 @@
 package io.sierra.server.cli.cluster;
 
+import static io.sierra.server.cli.cluster.OperatedCluster.poll;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.access.AccessOptions;
@@ -17,7 +18,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -69,11 +69,11 @@ final class ClusterToolsTest {
         try (RealCluster cluster = new RealCluster(home.resolve("old"), 5, 3)) {
             cluster.startAll();
             importEvents(cluster, 4, 400);
-            String first = run("backup", "target", "--address", cluster.address(1)).out();
-            assertThat(first).contains(": 400 events in ").doesNotContain("note:");
+            String first = awaitPointInTimeBackup(cluster.address(1));
+            assertThat(first).contains(": 400 events in ");
             importEvents(cluster, 2, 300);
-            String second = run("backup", "target", "--address", cluster.address(3)).out();
-            assertThat(second).contains(": 700 events in ").doesNotContain("note:");
+            String second = awaitPointInTimeBackup(cluster.address(3));
+            assertThat(second).contains(": 700 events in ");
             assertMethodsCannotBeMixed(cluster);
             events = export(cluster, 0);
             assertThat(events).hasSize(700);
@@ -90,6 +90,13 @@ final class ClusterToolsTest {
             importEvents(cluster, 1, 50);
             appendTogether(cluster);
         }
+    }
+
+    /** Repeats a backup, because busy nodes may fail to pause within the same 250 ms. */
+    private String awaitPointInTimeBackup(String address) throws Exception {
+        return poll(
+                () -> run("backup", "target", "--address", address).out(),
+                out -> !out.contains("note:"));
     }
 
     private void assertMethodsCannotBeMixed(RealCluster cluster) {
@@ -202,14 +209,15 @@ final class ClusterToolsTest {
         }
     }
 
-    /** Polls the status, since a new cluster size takes a moment to propagate. */
-    private void awaitStatus(String address, String expected) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-        String status;
-        do {
-            status = run("cluster", "status", "--address", address).out();
-        } while (!status.contains(expected) && System.nanoTime() < deadline);
-        assertThat(status).contains(expected);
+    /** Polls the status, which exits with 1 while a moving partition changes its leader. */
+    private void awaitStatus(String address, String expected) throws Exception {
+        awaitStatus(address, /* exitCode= */ 0, expected);
+    }
+
+    private void awaitStatus(String address, int exitCode, String expected) throws Exception {
+        poll(
+                () -> CommandLineResult.of(home, "cluster", "status", "--address", address),
+                status -> status.exitCode() == exitCode && status.out().contains(expected));
     }
 
     /** Starts a thread that appends until {@link #stopped} and records acknowledged payloads. */
@@ -247,8 +255,7 @@ final class ClusterToolsTest {
             int size = acknowledged.size();
             RealCluster.await("clients go on", () -> acknowledged.size() > size + 300);
             before = Set.copyOf(acknowledged);
-            assertThat(run("backup", "target", "--address", cluster.address(2)).out())
-                    .doesNotContain("note:");
+            awaitPointInTimeBackup(cluster.address(2));
             stopped = true;
             for (Thread client : clients) {
                 client.join();
@@ -319,11 +326,8 @@ final class ClusterToolsTest {
             cluster.start(0);
             RealCluster.await("node 0 is fenced", () -> cluster.node(0).fence() != null);
             for (int node = 0; node < 2; node++) {
-                CommandLineResult status =
-                        CommandLineResult.of(
-                                home, "cluster", "status", "--address", cluster.address(node));
-                assertThat(status.out()).contains("with an empty data directory");
-                assertThat(status.exitCode()).isEqualTo(1);
+                awaitStatus(
+                        cluster.address(node), /* exitCode= */ 1, "with an empty data directory");
             }
         }
     }
