@@ -129,8 +129,7 @@ final class Reconfigurer {
         for (Member wanted : target) {
             if (!voters.contains(wanted)) {
                 if (leading.isReady(wanted, LeaderState.NEARLY_COMPLETE)
-                        && log.oldSegmentOf(Objects.requireNonNull(leading.of(wanted)).match + 1)
-                                < 0) {
+                        && canFinishCopy(Objects.requireNonNull(leading.of(wanted)))) {
                     next.add(wanted);
                     return next; // add one member at a time
                 }
@@ -147,6 +146,11 @@ final class Reconfigurer {
             }
         }
         return target; // may exclude this replica, which leaves last
+    }
+
+    /** Returns true if a member lacks only recent entries, none of them lost (rules M4, M8). */
+    private boolean canFinishCopy(MemberProgress progress) {
+        return progress.match >= log.lossBound() && log.oldSegmentOf(progress.match + 1) < 0;
     }
 
     /** Returns true if the voter has lost data or its node has a new incarnation (rule M5). */

@@ -48,6 +48,12 @@ public interface ReplicaLog {
         return 0;
     }
 
+    /** Returns an index after which the log has no accepted loss (rule M8). */
+    @Internal
+    default long lossBound() {
+        return 0;
+    }
+
     /** Term of the entry at this index; 0 at index 0, negative if it cannot be read. */
     long termAt(long index);
 

@@ -51,6 +51,12 @@ final class StoreBackedLog implements ReplicaLog {
     /** End of the last expired run received from another node; local runs are already committed. */
     private long lastGoneIndex;
 
+    /** The last entry that predates this instance. Only an offline repair can accept a loss. */
+    private long lossBound;
+
+    /** The highest index from which an accepted loss has prevented a copy, or 0. */
+    private long blockedIndex;
+
     private int lastLengthBytes;
 
     private @Nullable String readFailure;
@@ -76,6 +82,7 @@ final class StoreBackedLog implements ReplicaLog {
         this.configurationIndex = logs.configurationIndex(partitionId);
         this.configuration = decodeConfiguration();
         this.end = new LogPoint(logs.lastTerm(partitionId), store.lastLogIndex(partitionId));
+        this.lossBound = end.index();
         terms.note(store.confirmedLogIndex(partitionId), logs.confirmedTerm(partitionId));
         for (UnconfirmedEntry entry : logs.unconfirmed(partitionId)) {
             terms.note(entry.logIndex(), entry.term());
@@ -108,6 +115,11 @@ final class StoreBackedLog implements ReplicaLog {
     }
 
     @Override
+    public long lossBound() {
+        return lossBound;
+    }
+
+    @Override
     public long knownTermAt(long index) {
         if (index == 0) {
             return 0;
@@ -130,7 +142,7 @@ final class StoreBackedLog implements ReplicaLog {
         return recent.has(index)
                 || index > end.index()
                 || readFailure != null
-                || logs.isAtHand(partitionId, index);
+                || (index > blockedIndex && logs.isAtHand(partitionId, index));
     }
 
     @Override
@@ -181,7 +193,7 @@ final class StoreBackedLog implements ReplicaLog {
     /** Reads entries that the protocol needs now; unavailable cold storage fails the replica. */
     private List<EncodedEntry> read(long index, int maxBytes) {
         try {
-            return readOrThrow(index, maxBytes);
+            return readOrThrow(index, maxBytes, /* toleratesLoss= */ false);
         } catch (UnreachableException e) {
             return fail(index, e.toString());
         }
@@ -190,7 +202,9 @@ final class StoreBackedLog implements ReplicaLog {
     /** Reads entries for a follower; returns none while cold storage is unavailable. */
     private List<EncodedEntry> readToSend(long index, int maxBytes) {
         try {
-            return readOrThrow(index, maxBytes);
+            // With more voters, the others can elect a leader, which may have the lost entries.
+            return readOrThrow(
+                    index, maxBytes, /* toleratesLoss= */ configuration.voters().size() <= 2);
         } catch (UnreachableException e) {
             LOG.debug(
                     "partition {}: cannot read log entry {} for a follower while its file is"
@@ -202,6 +216,20 @@ final class StoreBackedLog implements ReplicaLog {
         }
     }
 
+    /** Stops sending entries to the members that an accepted loss holds up (rule M8). */
+    private List<EncodedEntry> blockCopies(long index) {
+        if (blockedIndex == 0) {
+            LOG.warn(
+                    "partition {} stays on its current replicas, because a log with an accepted"
+                        + " data loss cannot be copied. Keep this node's data. To replicate the"
+                        + " partition, run `sierradb export`, and `sierradb import` into a new"
+                        + " cluster",
+                    partitionId);
+        }
+        blockedIndex = Math.max(blockedIndex, index);
+        return List.of();
+    }
+
     /** Takes the replica out of replication, because it cannot read its own log. */
     private List<EncodedEntry> fail(long index, String reason) {
         readFailure = "entry %d cannot be read: %s".formatted(index, reason);
@@ -210,7 +238,8 @@ final class StoreBackedLog implements ReplicaLog {
         return List.of();
     }
 
-    private List<EncodedEntry> readOrThrow(long index, int maxBytes) throws UnreachableException {
+    private List<EncodedEntry> readOrThrow(long index, int maxBytes, boolean toleratesLoss)
+            throws UnreachableException {
         if (readFailure != null || index > end.index()) {
             return List.of();
         }
@@ -223,7 +252,9 @@ final class StoreBackedLog implements ReplicaLog {
             return fail(index, e.toString());
         }
         if (read.isEmpty()) {
-            return fail(index, "the entry is a placeholder for lost entries");
+            return toleratesLoss && logs.hasLossFrom(partitionId, index)
+                    ? blockCopies(index)
+                    : fail(index, "the entry is a placeholder for lost entries");
         }
         terms.note(index, read.getFirst().term());
         terms.note(read.getLast().lastLogIndex(), read.getLast().term());
@@ -282,6 +313,7 @@ final class StoreBackedLog implements ReplicaLog {
     /** Updates the caches for an entry added to the log, as leader or as follower. */
     void noteAdded(EncodedEntry entry) {
         if (entry.logIndex() <= end.index()) {
+            lossBound = Math.min(lossBound, entry.logIndex() - 1);
             terms.dropFrom(entry.logIndex());
         }
         terms.note(entry.logIndex(), entry.term());

@@ -83,7 +83,7 @@ final class FencingRules {
     /**
      * Creates the rules.
      *
-     * @param isRecovered whether {@code cluster recover} has chosen this node to found a cluster
+     * @param isRecovered whether this node was in a cluster, or {@code cluster recover} chose it
      */
     FencingRules(Membership membership, PeerProcesses processes, boolean isRecovered) {
         this.membership = membership;

@@ -342,6 +342,12 @@ public final class ReplicatedLogs implements AutoCloseable {
                 partitionId, logIndex, maxBytes, writer.segments() - 1, writer.writtenEnd());
     }
 
+    /** Returns true if an accepted loss explains why {@link #read} has just returned nothing. */
+    @Internal
+    public boolean hasLossFrom(int partitionId, long logIndex) {
+        return stored.hasLossFrom(partitionId, logIndex);
+    }
+
     /** Returns true if {@link #read} needs no long scan. Otherwise starts an incremental scan. */
     public boolean isAtHand(int partitionId, long logIndex) {
         return stored.isAtHand(partitionId, logIndex, writer.segments() - 1, writer.writtenEnd());

@@ -43,6 +43,7 @@ final class SegmentEntryIndex implements AutoCloseable {
     private final Map<Integer, Long> confirmedEnds = new HashMap<>();
 
     private final Map<Integer, EntryOffsetIndex> partitions = new HashMap<>();
+    private final Map<Integer, Long> lastLostIndexes = new HashMap<>();
     private long readEnd = SegmentHeader.LENGTH_BYTES;
 
     /** True if the last scan stopped at the end of the frames or at an unreadable frame. */
@@ -125,7 +126,9 @@ final class SegmentEntryIndex implements AutoCloseable {
         FrameWalk frames = FrameWalk.upTo(entrySearch, end).from(readEnd);
         FrameReader frame = frames.frame();
         while (frames.nextIfValid()) {
-            if (frame.kind().isLogEntry() && frame.kind() != FrameKind.LOST) {
+            if (frame.kind() == FrameKind.LOST) {
+                lastLostIndexes.put(frame.partitionId(), frame.lastLogIndex());
+            } else if (frame.kind().isLogEntry()) {
                 partitions
                         .computeIfAbsent(frame.partitionId(), _ -> new EntryOffsetIndex())
                         .put(frame.logIndex(), frame.lastLogIndex(), readEnd);
@@ -149,6 +152,11 @@ final class SegmentEntryIndex implements AutoCloseable {
     boolean has(int partitionId, long logIndex) {
         EntryOffsetIndex entries = partitions.get(partitionId);
         return entries != null && entries.has(logIndex) && (!isSealed || readEnd == Long.MAX_VALUE);
+    }
+
+    /** Returns the last index of the partition's LOST frames that were scanned, or 0. */
+    long lastLostIndex(int partitionId) {
+        return lastLostIndexes.getOrDefault(partitionId, 0L);
     }
 
     /** Reads an entry for which {@link #has} is true. */
