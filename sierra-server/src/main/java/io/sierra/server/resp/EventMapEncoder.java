@@ -1,5 +1,9 @@
 package io.sierra.server.resp;
 
+import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.reply.AppendResult.Appended;
+import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.storage.read.EventView;
 import java.nio.charset.StandardCharsets;
 
@@ -17,6 +21,7 @@ final class EventMapEncoder {
     private static final EventMapEncoder RESP3 = new EventMapEncoder(RespVersion.RESP3);
     private static final ThreadLocal<AsciiArray> ARRAYS = ThreadLocal.withInitial(AsciiArray::new);
 
+    private final byte[] eventIdKey;
     private final byte[] beforeEventId;
     private final byte[] beforeEventIdOfErased;
     private final byte[] beforePartitionKey;
@@ -35,6 +40,7 @@ final class EventMapEncoder {
         boolean resp3 = version == RespVersion.RESP3;
         String uuid = resp3 ? "+" : "$36\r\n";
         String end = "\r\n";
+        eventIdKey = ascii(key("event_id", resp3) + uuid);
         String eventId = end + key("event_id", resp3) + uuid;
         beforeEventId = ascii((resp3 ? "%11" : "*22") + eventId);
         beforeEventIdOfErased = ascii((resp3 ? "%12" : "*24") + eventId);
@@ -74,6 +80,21 @@ final class EventMapEncoder {
             out.put(beforeErasedName).storedName(event);
             out.lineEnd();
         }
+        writer.bytes(out);
+    }
+
+    /** Writes the six map entries of the reply to a single append, which the event map also has. */
+    void writePosition(Appended result, RespWriter writer) {
+        AppendedEvent event = result.events().getFirst();
+        EventId id = event.id();
+        PartitionKey key = result.partitionKey();
+        AsciiArray out = AsciiArray.ofThread();
+        out.put(eventIdKey).uuid(id.mostSignificantBits(), id.leastSignificantBits());
+        out.put(beforePartitionKey).uuid(key.mostSignificantBits(), key.leastSignificantBits());
+        out.put(beforePartitionId).decimal(result.partitionId());
+        out.put(beforePartitionSequence).decimal(result.firstPartitionSequence());
+        out.put(beforeStreamVersion).decimal(event.streamVersion());
+        out.put(beforeTimestamp).decimal(event.timestampMillis()).lineEnd();
         writer.bytes(out);
     }
 

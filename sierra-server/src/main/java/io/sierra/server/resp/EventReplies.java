@@ -67,16 +67,8 @@ public final class EventReplies {
     }
 
     private static void appended(Appended result, int moreKeys, RespWriter writer) {
-        AppendedEvent event = result.events().getFirst();
         writer.mapHeader(6 + moreKeys);
-        writer.key(EVENT_ID);
-        writeId(event.id(), writer);
-        writer.key(PARTITION_KEY);
-        writeKey(result, writer);
-        entry(PARTITION_ID, result.partitionId(), writer);
-        entry(PARTITION_SEQUENCE, result.firstPartitionSequence(), writer);
-        entry(STREAM_VERSION, event.streamVersion(), writer);
-        entry(TIMESTAMP, event.timestampMillis(), writer);
+        EventMapEncoder.of(writer.version()).writePosition(result, writer);
     }
 
     /** Writes the reply to EMAPPEND, a map of 5 entries that ends with the array of events. */

@@ -174,8 +174,8 @@ final class StreamHeadCache {
     }
 
     /**
-     * Loads into the CPU cache the slots where these streams will be looked up, and where they will
-     * be inserted after a miss (see {@link io.sierra.storage.index.Prefetch}).
+     * Loads into the CPU cache the slots where these streams are cached, or else where they will be
+     * inserted (see {@link io.sierra.storage.index.Prefetch}).
      */
     void touch(List<StreamKey> streams) {
         long sum = 0;
@@ -185,9 +185,14 @@ final class StreamHeadCache {
             sum += tags[first] + tags[first + WAYS - 1]; // usually two cache lines
         }
         for (int i = 0; i < streams.size(); i++) {
-            long[] heads = pageOf(streams.get(i)).heads;
-            int slot = firstSlot(streams.get(i)) + ((victim + i) & (WAYS - 1)) * LONGS;
-            sum += heads[slot] + heads[slot + LONGS - 1];
+            StreamKey stream = streams.get(i);
+            Page page = pageOf(stream);
+            int first = firstSlot(stream) / LONGS;
+            int wanted = first + ((victim + i) & (WAYS - 1));
+            for (int way = first; way < first + WAYS; way++) {
+                wanted = page.tags[way] == stream.low() ? way : wanted;
+            }
+            sum += page.heads[wanted * LONGS] + page.heads[wanted * LONGS + LONGS - 1];
         }
         touched = sum;
     }

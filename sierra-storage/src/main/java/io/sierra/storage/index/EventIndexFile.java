@@ -46,14 +46,14 @@ final class EventIndexFile {
     }
 
     private final class FileCursor implements EventCursor {
-        private long entry = -1;
+        private final IndexEntrySearch.Pass entries = search.pass();
         private long hash;
         private long location;
 
         @Override
         public boolean next() throws CorruptIndexException {
-            if (++entry >= file.header().entryCount()) return false;
-            long at = search.position(entry);
+            long at = entries.next();
+            if (at < 0) return false;
             hash = EventIndexFile.this.hash(at);
             location = EventIndexFile.this.location(at);
             return true;

@@ -29,6 +29,12 @@ final class IndexBlock {
 
     private IndexBlock() {}
 
+    /** Returns where the payload ends within the {@value #PAGE_LENGTH} bytes around a position. */
+    static long payloadEndOfPage(long position) {
+        long end = (position / PAGE_LENGTH + 1) * PAGE_LENGTH;
+        return end % LENGTH == 0 ? end - TRAILER_LENGTH : end;
+    }
+
     /** Returns the length, including block trailers, of a file with the given payload. */
     static long fileLength(long payloadLength) {
         return payloadLength + TRAILER_LENGTH * blockCount(payloadLength);

@@ -114,6 +114,30 @@ final class IndexEntrySearch {
         return order <= 0;
     }
 
+    /** Returns a pass over all entries. */
+    Pass pass() {
+        return new Pass();
+    }
+
+    /** Visits the entries in order, and loads and verifies them a page at a time. */
+    final class Pass {
+        private long entry;
+        private long position;
+        private long loadedEnd;
+
+        /** Returns the file position of the next entry, or -1 at the end. */
+        long next() throws CorruptIndexException {
+            if (entry == count) return -1;
+            position += entryLength;
+            if (position + entryLength > loadedEnd) {
+                position = position(entry);
+                loadedEnd = IndexBlock.payloadEndOfPage(position + entryLength - 1);
+            }
+            entry++;
+            return position;
+        }
+    }
+
     /** Returns the file position of an entry, after loading and verifying the entry. */
     long position(long entry) throws CorruptIndexException {
         return file.position(start + entry * entryLength, entryLength);

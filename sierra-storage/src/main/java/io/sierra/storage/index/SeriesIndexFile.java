@@ -173,7 +173,7 @@ final class SeriesIndexFile {
     }
 
     private final class FileCursor implements SeriesCursor {
-        private long entry = -1;
+        private final IndexEntrySearch.Pass entries = search.pass();
         private long at;
         private long keyHigh;
         private long keyLow;
@@ -184,8 +184,8 @@ final class SeriesIndexFile {
 
         @Override
         public boolean next() throws CorruptIndexException {
-            if (++entry >= file.header().entryCount()) return false;
-            at = search.position(entry);
+            at = entries.next();
+            if (at < 0) return false;
             keyHigh = file.longAt(at + SeriesEntry.KEY_HIGH_OFFSET);
             keyLow = file.longAt(at + SeriesEntry.KEY_LOW_OFFSET);
             firstNumber = SeriesIndexFile.this.firstNumber(at);

@@ -36,7 +36,7 @@ public final class HeapPlan {
     /** A use of the heap, with the divisor of the heap size and the bytes that limit it. */
     public enum Share {
         INDEXES(Kind.RETAINED, 4),
-        /** The chunk tables. The cached search results are softly referenced. */
+        /** The chunk tables, deducted from {@link #INDEXES}. Cached results are soft references. */
         SELECTION_INDEX(Kind.RETAINED, 64),
         STREAM_VERSIONS(Kind.RETAINED, 16),
         /** Gets what the large shares leave, and yields it to tombstones and deadlines. */
@@ -110,12 +110,16 @@ public final class HeapPlan {
         long part = Math.min(heapBytes / share.divisor, share.maxBytes);
         long unreserved = Math.max(0, heapBytes - RESERVED_BYTES);
         return switch (share) {
+            case INDEXES -> part - bytes(Share.SELECTION_INDEX);
             case CLIENTS -> Math.clamp(unreserved, heapBytes / MIN_CLIENTS_DIVISOR, part);
             case STATE -> stateBytes(bytes(Share.CLIENTS));
             case READ_CACHE -> {
                 long budgeted = Math.min(heapBytes / 16 * BUDGETED_SIXTEENTHS, unreserved);
                 long taken =
-                        bytes(Share.INDEXES) + bytes(Share.CLIENTS) + bytes(Share.STREAM_VERSIONS);
+                        bytes(Share.INDEXES)
+                                + bytes(Share.SELECTION_INDEX)
+                                + bytes(Share.CLIENTS)
+                                + bytes(Share.STREAM_VERSIONS);
                 yield Math.max(budgeted - taken, unreserved / MIN_READ_CACHE_DIVISOR);
             }
             default -> part;

@@ -30,7 +30,7 @@ final class HeapPlanTest {
             }
         }
 
-        assertThat(retained).isLessThan(plan.heapBytes() / 100 * 92);
+        assertThat(retained).isLessThan(plan.heapBytes() / 10 * 9);
     }
 
     @Test
