@@ -107,7 +107,9 @@ final class ConsoleTest {
                 """
                 (async () => {
                     const {VirtualList} = await import('/console/virtual-list.js');
+                    let rowsCreated = 0;
                     const list = new VirtualList({name: 'Million', rowHeight: 52, row: (index) => {
+                        rowsCreated++;
                         const link = document.createElement('a');
                         link.href = '#';
                         link.textContent = `row ${index}`;
@@ -115,14 +117,13 @@ final class ConsoleTest {
                     }});
                     list.element.style.height = '520px';
                     document.querySelector('main').replaceChildren(list.element);
-                    const start = performance.now();
                     list.show(1000000);
                     list.element.querySelector('a').focus();
                     list.element.querySelector('a').dispatchEvent(
                             new KeyboardEvent('keydown', {key: 'End', bubbles: true}));
                     return [document.activeElement.textContent,
                             list.element.querySelectorAll('a').length < 50,
-                            performance.now() - start < 500].join();
+                            rowsCreated < 100].join();
                 })()
                 """;
 
