@@ -323,6 +323,9 @@ public final class SierraClient implements AutoCloseable {
         private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(15);
         private static final long PAUSE_MILLIS = 100;
 
+        /** The limit for each step of a node's first attempt, if it starts after the timeout. */
+        private static final int LATE_ATTEMPT_MILLIS = 500;
+
         private List<NodeAddress> nodes = List.of(NodeAddress.parse("127.0.0.1"));
         private @Nullable String user;
         private String password = "";
@@ -422,7 +425,8 @@ public final class SierraClient implements AutoCloseable {
         }
 
         /**
-         * Creates the client and, unless it is {@link #lazy}, connects to one of the nodes.
+         * Creates the client and, unless it is {@link #lazy}, connects to one of the nodes. A node
+         * that has not been tried when the timeout expires still gets one short attempt.
          *
          * @throws UnavailableException if no node responds within the timeout
          * @throws RefusedException if all nodes reject the login
@@ -439,10 +443,15 @@ public final class SierraClient implements AutoCloseable {
                 return client;
             }
             long startNanos = System.nanoTime();
-            while (true) {
+            for (long attempt = 1; ; attempt++) {
                 NodeAddress node = candidates.get(0);
+                boolean isLate =
+                        attempt > 1 && attempt <= candidates.size() && hasExpired(startNanos);
                 try {
-                    NodeConnector.OpenedConnection opened = connector.open(node);
+                    NodeConnector.OpenedConnection opened =
+                            isLate
+                                    ? connector.open(node, LATE_ATTEMPT_MILLIS)
+                                    : connector.open(node);
                     opened.connection().close();
                     SierraClient client =
                             new SierraClient(
@@ -455,13 +464,19 @@ public final class SierraClient implements AutoCloseable {
                     }
                 }
                 Collections.rotate(candidates, -1);
-                pauseAfter(connector.unreachable(), startNanos);
+                if (attempt >= candidates.size() || Thread.currentThread().isInterrupted()) {
+                    pauseAfter(connector.unreachable(), startNanos);
+                }
             }
+        }
+
+        private boolean hasExpired(long startNanos) {
+            return System.nanoTime() - startNanos >= timeout.toNanos();
         }
 
         private void pauseAfter(UnreachableNodeTracker nodes, long startNanos) {
             try {
-                if (System.nanoTime() - startNanos < timeout.toNanos()) {
+                if (!hasExpired(startNanos)) {
                     Thread.sleep(PAUSE_MILLIS);
                     return;
                 }

@@ -100,6 +100,15 @@ class ClientFaultsTest {
     }
 
     @Test
+    void connect_timeoutExpiresAtTheFirstAddress_stillTriesTheOthers() throws IOException {
+        first.close();
+        second.close();
+        assertThatThrownBy(() -> connect(Duration.ofNanos(1), first, second))
+                .isInstanceOf(UnavailableException.class)
+                .hasMessageContainingAll(first.address() + ": ", second.address() + ": ");
+    }
+
+    @Test
     void connect_missingOrWrongPassword_failsImmediately() throws IOException {
         try (RealServer guarded =
                 new RealServer(s -> s.access = new AccessOptions("secret", null, null, true))) {
