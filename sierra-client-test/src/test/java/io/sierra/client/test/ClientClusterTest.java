@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -198,7 +197,6 @@ class ClientClusterTest {
                                     .connect()) {
                 TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
                 Appended appended = orders.append("s", ExpectedVersion.any(), PLACED);
-                awaitMapRequest(cluster, 0);
                 try (RespClient other = cluster.connect(1)) {
                     String partition = String.valueOf(appended.partition());
                     ProcessorTest.await(() -> !other.call("EPSEQ", partition).startsWith("-"));
@@ -210,14 +208,6 @@ class ClientClusterTest {
                 cluster.stop(2);
                 assertThat(orders.read("s")).hasSize(1);
             }
-        }
-    }
-
-    /** Waits for the INFO of a client's background discovery, which needs a quorum to start. */
-    private static void awaitMapRequest(RealCluster cluster, int node) throws IOException {
-        AtomicLong ownCalls = new AtomicLong();
-        try (RespClient operator = cluster.connect(node)) {
-            ProcessorTest.await(() -> callsOf(operator, "info") > ownCalls.getAndIncrement());
         }
     }
 

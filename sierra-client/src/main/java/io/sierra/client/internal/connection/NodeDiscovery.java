@@ -41,7 +41,10 @@ final class NodeDiscovery {
     /** Timer thread only. */
     private long refreshedNanos = System.nanoTime() - MIN_INTERVAL_NANOS;
 
-    @Published private volatile ClusterMap map = ClusterMap.NONE;
+    @Published private volatile Maps maps = new Maps(ClusterMap.NONE, ClusterMap.NONE);
+
+    /** The newest map is used for routing only once read barriers are known to be permitted. */
+    private record Maps(ClusterMap newest, ClusterMap routing) {}
 
     NodeDiscovery(
             List<NodeAddress> listed, NodeConnector connector, RetryingDispatcher dispatcher) {
@@ -51,7 +54,7 @@ final class NodeDiscovery {
     }
 
     ClusterMap map() {
-        return map;
+        return maps.routing();
     }
 
     /** Returns the listed addresses, followed by the discovered addresses. */
@@ -70,7 +73,7 @@ final class NodeDiscovery {
      * fail. Without a map, unreachable addresses prove nothing until a barrier has failed.
      */
     boolean lacksQuorum(int partition, boolean hasBarrierFailed) {
-        ClusterMap known = map;
+        ClusterMap known = maps.newest();
         boolean lacks =
                 known.votersOf(partition).isEmpty()
                         ? hasBarrierFailed
@@ -132,6 +135,7 @@ final class NodeDiscovery {
         if (!connector.discovers() || sources.stream().distinct().noneMatch(this::fetchMap)) {
             return;
         }
+        ClusterMap map = map();
         map.partitions().forEach((id, partition) -> dispatcher.onLeader(id, partition.leader()));
         advertised.keySet().retainAll(map.nodes().keySet());
         map.nodes()
@@ -182,21 +186,27 @@ final class NodeDiscovery {
             NodeConnector.OpenedConnection opened = connector.open(address);
             try (RespConnection connection = opened.connection()) {
                 opened.socket().setSoTimeout(NodeConnector.TIMEOUT_MILLIS);
-                // Reading from several nodes requires the permission for read barriers.
-                boolean isPermitted =
-                        map.reporter() >= 0
-                                || !(connection.call("EPSEQ", 0) instanceof RespValue.Failed);
-                ClusterMap fetched =
-                        isPermitted ? ClusterMap.of(connection, connector.tls() != null) : map;
+                ClusterMap fetched = ClusterMap.of(connection, connector.tls() != null);
                 if (fetched.reporter() >= 0 && !fetched.isUp(fetched.reporter())) {
                     return false; // a fenced node cannot speak for the cluster
                 }
-                map = fetched;
+                // Published first, because the permission check may time out without a quorum.
+                maps = new Maps(fetched, map());
+                if (map().reporter() >= 0
+                        || (fetched.reporter() >= 0 && permitsBarriers(connection))) {
+                    maps = new Maps(fetched, fetched);
+                }
                 return true;
             }
         } catch (IOException e) {
             return false;
         }
+    }
+
+    /** Checks the permission for read barriers, which reading from several nodes requires. */
+    private static boolean permitsBarriers(RespConnection connection) throws IOException {
+        return !(connection.call("EPSEQ", 0) instanceof RespValue.Failed error
+                && RetryingDispatcher.isPermanent(error.message()));
     }
 
     private void probe(NodeAddress address) {
