@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 
 /** Derives health indicators, such as leaderless partitions, from one node's cluster status. */
 public record ClusterHealth(ClusterStatus status) {
-    /** Average leader changes per hour that count as flapping. A rolling restart causes fewer. */
+    /** Average leader changes per hour that count as flapping. */
     private static final int FLAPPING_CHANGES_PER_HOUR = 10;
 
     /** The largest acceptable clock skew. Clocks synchronized by NTP differ by much less. */
@@ -204,7 +204,7 @@ public record ClusterHealth(ClusterStatus status) {
                 .collect(Collectors.toSet());
     }
 
-    /** Returns the partitions whose leadership is flapping. */
+    /** Returns the partitions with a high average rate of leader changes since startup. */
     public List<Partition> restless(long nowMillis) {
         long upMillis = nowMillis - ClusterNodes.get(status, status.nodeIndex()).upSinceMillis();
         long hours = Math.max(1, TimeUnit.MILLISECONDS.toHours(upMillis));
@@ -215,7 +215,8 @@ public record ClusterHealth(ClusterStatus status) {
     /** Returns the most severe problem of each unhealthy partition, by partition id. */
     Map<Integer, String> problems(QuorumReport quorums, long nowMillis) {
         Map<Integer, String> problems = new HashMap<>();
-        restless(nowMillis).forEach(p -> problems.put(p.id(), "leader keeps changing"));
+        quorums.unsettled(restless(nowMillis))
+                .forEach(p -> problems.put(p.id(), "leader keeps changing"));
         withFewCopies().forEach(p -> problems.put(p.id(), "too few copies"));
         withoutLeader().forEach(p -> problems.put(p.id(), "no leader"));
         for (Partition partition : quorums.withoutQuorum()) {

@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -43,10 +44,32 @@ public final class ClusterInfo {
     /** Separates node indexes, because a comma already separates fields. */
     private static final String INDEX_SEPARATOR = "+";
 
+    /** The number of recent leader changes below which a leader counts as settled. */
+    private static final int MIN_RECENT_CHANGES = 10;
+
     private final Node node;
+    private final LeaderChangeTracker leaderChanges = new LeaderChangeTracker();
 
     ClusterInfo(Node node) {
         this.node = node;
+    }
+
+    /** Samples the leader changes. */
+    void onTick(long nowNanos) {
+        ClusterStatus status = node.clusterStatus();
+        if (status != null) {
+            leaderChanges.sample(status, nowNanos);
+        }
+    }
+
+    private QuorumReport quorumsOf(ClusterStatus status) {
+        List<Partition> restless = new ClusterHealth(status).restless(System.currentTimeMillis());
+        Set<Integer> settled =
+                restless.stream()
+                        .filter(it -> leaderChanges.recentChanges(it) < MIN_RECENT_CHANGES)
+                        .map(Partition::id)
+                        .collect(Collectors.toSet());
+        return new QuorumReport(status, node.availability().quorums(), settled);
     }
 
     /**
@@ -60,7 +83,7 @@ public final class ClusterInfo {
             return;
         }
         ClusterHealth health = new ClusterHealth(status);
-        QuorumReport quorums = new QuorumReport(status, node.availability().quorums());
+        QuorumReport quorums = quorumsOf(status);
         List<DuplicateProcess> duplicates = node.availability().duplicates();
         out.field(THIS_NODE, status.nodeIndex());
         out.field("cluster_nodes", status.nodes().size());
@@ -74,7 +97,8 @@ public final class ClusterInfo {
         out.field("cluster_partitions_to_move", health.toMove().size());
         out.field("cluster_partitions_with_few_copies", health.withFewCopies().size());
         out.field(
-                "cluster_partitions_restless", health.restless(System.currentTimeMillis()).size());
+                "cluster_partitions_restless",
+                quorums.unsettled(health.restless(System.currentTimeMillis())).size());
         out.field(
                 "cluster_restart",
                 NextRestart.seenBy(status).unless(quorums, !duplicates.isEmpty()).inWords());
@@ -125,7 +149,7 @@ public final class ClusterInfo {
     void partitions(InfoWriter out) {
         ClusterStatus status = node.clusterStatus();
         if (status != null) {
-            QuorumReport quorums = new QuorumReport(status, node.availability().quorums());
+            QuorumReport quorums = quorumsOf(status);
             Map<Integer, String> problems =
                     new ClusterHealth(status).problems(quorums, System.currentTimeMillis());
             for (Partition partition : status.partitions()) {

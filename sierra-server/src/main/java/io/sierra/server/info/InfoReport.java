@@ -20,6 +20,7 @@ public final class InfoReport {
     private final Node node;
     private final StreamCountCache streams;
     private final StoreInfo store;
+    private final ClusterInfo cluster;
     private final RecentTraffic recent;
     private final UntrimmedStreams untrimmed = new UntrimmedStreams();
 
@@ -29,7 +30,7 @@ public final class InfoReport {
         TrafficInfo traffic = new TrafficInfo(facts, metrics, node);
         streams = new StreamCountCache(node.partitioning(), node.reader());
         store = new StoreInfo(facts, node, streams);
-        ClusterInfo cluster = new ClusterInfo(node);
+        cluster = new ClusterInfo(node);
         recent = new RecentTraffic(metrics, node);
         add("Server", true, runtime::server);
         add("Clients", true, traffic::clients);
@@ -108,8 +109,9 @@ public final class InfoReport {
         return untrimmed;
     }
 
-    /** Samples the traffic. Called by one thread every {@value RecentTraffic#SECONDS} seconds. */
+    /** Takes samples. Called by one thread every {@value RecentTraffic#SECONDS} seconds. */
     public void onTick() {
+        cluster.onTick(System.nanoTime());
         recent.onTick();
     }
 

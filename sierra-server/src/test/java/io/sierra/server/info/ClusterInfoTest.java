@@ -10,12 +10,17 @@ import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.FakeNode;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 final class ClusterInfoTest {
+    private static final String FLAPPING = "problem=leader keeps changing";
+
     private final ClusterStatusFixture cluster = new ClusterStatusFixture();
     private final FakeNode node = new FakeNode();
+    private final ClusterInfo info = new ClusterInfo(node);
+    private long nowNanos = System.nanoTime();
     private final InfoReport report =
             new InfoReport(
                     ServerFacts.ofStart(() -> 9090, 100, "nio"),
@@ -164,6 +169,43 @@ final class ClusterInfoTest {
 
         cluster.leaderChanges = 9;
         assertThat(health().restless(ClusterStatusFixture.START_MILLIS + 60_000)).isEmpty();
+    }
+
+    @Test
+    void flapping_endsAfterTenQuietMinutes_andCanReturn() {
+        assertThat(sampleAfter(1, 1_000_000_000)).contains(FLAPPING);
+        assertThat(sampleAfter(9, 0)).contains(FLAPPING);
+        assertThat(sampleAfter(1, 0))
+                .doesNotContain(FLAPPING)
+                .contains("cluster_partitions_restless:0", "leader_changes=1000000001");
+        assertThat(sampleAfter(1, 9)).doesNotContain(FLAPPING);
+        assertThat(sampleAfter(6, 1)).contains(FLAPPING);
+    }
+
+    @Test
+    void flapping_ignoresResizesAndRollingRestarts_butNotACrashLoop() {
+        assertThat(sampleAfter(1, 1_000_000_000)).contains(FLAPPING);
+        cluster.wanted = List.of(0, 1);
+        assertThat(sampleAfter(1, 2)).doesNotContain(FLAPPING);
+        for (int restart = 0; restart < 10; restart++) {
+            cluster.startMillis[1 + restart % 2]++;
+            assertThat(sampleAfter(1, 2)).doesNotContain(FLAPPING);
+        }
+        for (int crash = 1; crash <= 5; crash++) {
+            cluster.startMillis[2]++;
+            assertThat(sampleAfter(1, 2).contains(FLAPPING)).isEqualTo(crash == 5);
+        }
+    }
+
+    private String sampleAfter(int minutes, int leaderChanges) {
+        nowNanos += TimeUnit.MINUTES.toNanos(minutes);
+        cluster.leaderChanges += leaderChanges;
+        node.join(cluster.status());
+        info.onTick(nowNanos);
+        InfoWriter out = new InfoWriter();
+        info.summary(out);
+        info.partitions(out);
+        return out.toString();
     }
 
     private ClusterHealth health() {

@@ -62,6 +62,8 @@ public final class ClusterStatusFixture {
 
     public long leaderChanges = 1;
 
+    public final long[] startMillis = {START_MILLIS, START_MILLIS, START_MILLIS};
+
     /** Divergent events that only the reporting node has. */
     public List<Conflict> conflicts = List.of();
 
@@ -82,7 +84,7 @@ public final class ClusterStatusFixture {
                 : new Member(
                         index,
                         !down.contains(index),
-                        START_MILLIS,
+                        startMillis[index],
                         "127.0.0.1:1709" + index,
                         clientAddresses.get(index),
                         tlsAddresses.get(index),

@@ -79,7 +79,7 @@ final class StatusReport {
                 out);
         list(
                 "leader keeps changing",
-                health.restless(nowMillis),
+                quorums.unsettled(health.restless(nowMillis)),
                 partition -> "%d (%d times)".formatted(partition.id(), partition.leaderChanges()),
                 out);
         ConflictPrinter.print(statuses, out);

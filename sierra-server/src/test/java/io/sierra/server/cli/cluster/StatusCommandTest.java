@@ -15,6 +15,7 @@ import io.sierra.server.config.HostAndPort;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -152,6 +153,21 @@ final class StatusCommandTest {
         seed = withPassword();
         cluster.clientAddresses = List.of(addressOf(seed), addressOf(other), "");
         assertThat(reasonAndWarningWith("secret").getLast()).isEmpty();
+    }
+
+    @Test
+    @SystemTest
+    void status_duringARollingRestart_stopsReportingLeaderChanges() throws Exception {
+        cluster.leaderChanges = 1_000_000;
+        assertThat(status().out()).contains("leader keeps changing");
+
+        OperatedCluster.poll(
+                () -> {
+                    cluster.startMillis[1]++;
+                    cluster.startMillis[2]++;
+                    return status().out();
+                },
+                out -> out.startsWith("all 6 partitions") && !out.contains("keeps changing"));
     }
 
     @Test

@@ -1,0 +1,64 @@
+package io.sierra.server.info;
+
+import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.ClusterStatus.Member;
+import io.sierra.cluster.ClusterStatus.Partition;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Counts each partition's recent leader changes that maintenance does not explain. A count restarts
+ * after a quiet period, a change of placement, or the start of a node. Repeated starts of the same
+ * node do not restart the count, so a crash loop is still reported. One thread samples, and any
+ * thread may read.
+ */
+final class LeaderChangeTracker {
+    private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+    private final Map<Integer, Sample> samples = new ConcurrentHashMap<>();
+    private final Map<Integer, Long> startMillisByNode = new HashMap<>();
+    private int lastStartedNode = -1;
+
+    /** Of the {@code total} changes, the first {@code ignored} are old or explained. */
+    private record Sample(long total, long ignored, long changedNanos, List<Integer> placement) {}
+
+    void sample(ClusterStatus status, long nowNanos) {
+        boolean hasAnotherNodeStarted = recordStarts(status.nodes());
+        for (Partition partition : status.partitions()) {
+            long total = partition.leaderChanges();
+            Sample last = samples.get(partition.id());
+            if (last == null || total < last.total) {
+                last = new Sample(total, /* ignored= */ 0, nowNanos, partition.wanted());
+            }
+            long changedNanos = total == last.total ? last.changedNanos : nowNanos;
+            boolean restartsCount =
+                    hasAnotherNodeStarted
+                            || !partition.wanted().equals(last.placement)
+                            || nowNanos - changedNanos >= QUIET_NANOS;
+            long ignored = restartsCount ? total : last.ignored;
+            samples.put(
+                    partition.id(), new Sample(total, ignored, changedNanos, partition.wanted()));
+        }
+    }
+
+    /** Returns true if a node has started that was not also the previous node to start. */
+    private boolean recordStarts(List<Member> nodes) {
+        boolean hasAnotherNodeStarted = false;
+        for (Member node : nodes) {
+            Long before = startMillisByNode.put(node.index(), node.upSinceMillis());
+            if (before != null && before != node.upSinceMillis()) {
+                hasAnotherNodeStarted |= node.index() != lastStartedNode;
+                lastStartedNode = node.index();
+            }
+        }
+        return hasAnotherNodeStarted;
+    }
+
+    long recentChanges(Partition partition) {
+        Sample last = samples.get(partition.id());
+        return partition.leaderChanges() - (last == null ? 0 : last.ignored);
+    }
+}
