@@ -36,7 +36,9 @@ def counted(row: str, operations: Callable[[S, int], float], seconds: float) -> 
             counts[store] = MIN_OPERATIONS
             for _ in range(CALIBRATION_RUNS):
                 counts[store] = max(MIN_OPERATIONS, int(operations(store, counts[store]) * seconds))
-        return {row: operations(store, counts[store])}
+        rate = operations(store, counts[store])
+        counts[store] = max(MIN_OPERATIONS, int(rate * seconds))  # the rate grows during the warm-up
+        return {row: rate}
 
     return workload
 
@@ -105,8 +107,6 @@ def measure_enrollment(work: Path, cleanup: ExitStack, options: argparse.Namespa
         PostgreSql(work / "postgres", options.port + 20, cleanup),
         UmaDb(work / "umadb", options.port + 40, cleanup),
     ]
-    for _ in range(CALIBRATION_RUNS):  # Python clients take longer than one round to warm up the JIT compiler
-        enroll(stores[0])
     compare("Enrollments/s", stores, [enroll], options)
 
 
@@ -154,7 +154,7 @@ def measure_million(work: Path, cleanup: ExitStack, options: argparse.Namespace)
     ]
     compare("Loads/s from a million streams", builds, warm, options)
     cold: list[Workload[Build]] = [lambda build: {"50 clients": build.load_cold(50).rate}]
-    compare("Loads/s with a cold page cache", builds, cold, options)
+    compare("Loads/s with a cold page cache", builds, cold, options, awaits_jit=False)
 
 
 PEER_SECTIONS = {

@@ -115,7 +115,8 @@ def measure_speed(work: Path, cleanup: ExitStack, options: argparse.Namespace) -
     os.sync()
 
     (_, plain), (server, compressed) = (open_orders(codec, 0) for codec in CODECS)
-    large_stores.compare_warm("While segments are compressed", [plain, compressed], [paced_appends], options)
+    title = "While segments are compressed"  # a longer warm-up could outlast the compression
+    large_stores.compare_warm(title, [plain, compressed], [paced_appends], options, awaits_jit=False)
     with compressed.running():
         if not status(server, "pending_segments"):
             print("\nCompression ended before the last round; raise --orders.")

@@ -60,8 +60,11 @@ class ControlGroup:
                 os.kill(pid, number)
 
     def cpu_seconds(self) -> float:
-        stats = [Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split() for pid in self.processes()]
-        return sum(int(ticks) for fields in stats for ticks in fields[11:13]) / os.sysconf("SC_CLK_TCK")
+        ticks = 0
+        for pid in self.processes():
+            with suppress(FileNotFoundError, ProcessLookupError):
+                ticks += sum(map(int, Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:13]))
+        return ticks / os.sysconf("SC_CLK_TCK")
 
     def disk_bytes(self) -> tuple[int, int]:
         """Returns the bytes that the processes and their finished children have read and written."""

@@ -30,12 +30,12 @@ class Sierra:
         return [int(page[b"events"][0][0]) if page[b"events"] else 0 for page in reads.execute()]
 
     def enroll(self, *owners: str) -> bool:
-        transaction = self.client.pipeline()
+        events: list[object] = []
         for owner, count in zip(owners, self.counts(*owners), strict=True):
             expected = ("EXPECTED_VERSION", count - 1 if count else "empty")
-            transaction.execute_command("EAPPEND", owner + ":{school}", "Enrolled", "PAYLOAD", count + 1, *expected)
+            events += owner + ":{school}", "Enrolled", "PAYLOAD", count + 1, *expected
         try:
-            transaction.execute()
+            self.client.execute_command("EMAPPEND", "{school}", *events)
         except redis.ResponseError as error:
             if "WRONGVER" not in str(error):
                 raise

@@ -106,14 +106,18 @@ REPLAY = [row("Events replayed", Orders.replay)]
 
 
 def compare_warm(
-    title: str, stores: Sequence[Orders], rows: Sequence[Workload[Orders]], options: argparse.Namespace
+    title: str,
+    stores: Sequence[Orders],
+    rows: Sequence[Workload[Orders]],
+    options: argparse.Namespace,
+    awaits_jit: bool = True,
 ) -> None:
     for orders in stores:
         orders.seconds = options.warm_up
         rows[0](orders)
         orders.seconds = options.seconds
     # A suspended store has no background work to wait for.
-    compare(title, stores, rows, argparse.Namespace(rounds=options.rounds, wait=False))
+    compare(title, stores, rows, argparse.Namespace(rounds=options.rounds, wait=False), awaits_jit)
 
 
 def measure_limited(
@@ -148,7 +152,7 @@ def measure_sustained(work: Path, cleanup: ExitStack, options: argparse.Namespac
     for in_flight, count in ((16, options.appends), (1, options.appends // 10)):
         turns: dict[Orders, list[Turn]] = {orders: [] for orders in stores}
         for orders in stores:
-            orders.append_unconditionally(in_flight, count // 5)
+            orders.append_unconditionally(in_flight, count // 2)  # includes a segment roll and a merge
         for _ in range(options.rounds):
             for orders in stores:
                 turns[orders].append(orders.append_unconditionally(in_flight, count // options.rounds))
@@ -162,6 +166,7 @@ def totals(turns: Sequence[Turn]) -> dict[str, str]:
     figures = {
         "Per second": count / sum(turn.operations / turn.rate for turn in turns),
         "p99 in µs, mean of the turns": sum(turn.p99_micros for turn in turns) / len(turns),
+        "CPU time each, in ns": 1_000 * sum(turn.cpu_micros for turn in turns) / count,
         "Bytes read each": sum(turn.read_bytes for turn in turns) / count,
         "Bytes written each, by the process": sum(turn.written_bytes for turn in turns) / count,
         "Bytes written each, on the device": sum(turn.device_written_bytes for turn in turns) / count,

@@ -57,6 +57,7 @@ class Turn(NamedTuple):
     read_bytes: int
     written_bytes: int
     device_written_bytes: int  # includes the file system's journal, and other programs
+    cpu_micros: int
 
 
 def files_in(directory: Path) -> list[Path]:
@@ -164,9 +165,9 @@ class Orders:
         return rate, p99_micros, operations
 
     def turn(self, workload: Callable[[], tuple[float, float, float]]) -> Turn:
-        def counters() -> tuple[int, int, int]:
+        def counters() -> tuple[int, int, int, int]:
             sectors = int((disk_of(self.store.directory) / "stat").read_text().split()[6])
-            return *self.group.disk_bytes(), sectors * SECTOR_BYTES
+            return *self.group.disk_bytes(), sectors * SECTOR_BYTES, int(self.group.cpu_seconds() * 1e6)
 
         before = counters()
         with self.running():

@@ -194,7 +194,8 @@ def measure(work: Path, cleanup: ExitStack, options: argparse.Namespace) -> None
         reader.restart_cold()
     reads = FREQUENT | RARE
     compare("Cached, ms", readers, [lambda reader: {row: reader.millis(reads[row]) for row in reads}], options)
-    compare("After a restart, cold", readers, [lambda reader: cold(reader, streams[:FIRST_LOADS])], options)
+    first = streams[:FIRST_LOADS]
+    compare("After a restart, cold", readers, [lambda reader: cold(reader, first)], options, awaits_jit=False)
 
 
 SECTIONS = {"rebuild": measure}

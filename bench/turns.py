@@ -7,6 +7,7 @@ import sys
 import time
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Protocol, TypeVar
 
@@ -15,6 +16,11 @@ class Contender(Protocol):
     name: str
     background_delay_seconds: int
 
+
+MAX_WARM_UP_SECONDS = 120
+
+# A store is warm once the JIT compilers use less than this share of a core during a turn.
+MAX_COMPILER_LOAD = 0.08
 
 S = TypeVar("S", bound=Contender)
 
@@ -43,16 +49,47 @@ def settle(seconds: float, options: argparse.Namespace) -> None:
         wait_until_idle()
 
 
-def compare(title: str, stores: Sequence[S], workloads: Sequence[Workload[S]], options: argparse.Namespace) -> None:
-    """Measures the stores in alternating rounds, after one round of warm-up, and prints a table of medians."""
+def compiler_seconds() -> float:
+    """Returns the CPU time that the JIT compilers of all running JVMs have used."""
+    nanos = 0
+    for process in Path("/proc").glob("[0-9]*"):
+        with suppress(OSError):  # the process or a thread has ended
+            for thread in (process / "task").iterdir():
+                if b"CompilerThre" in (thread / "comm").read_bytes():
+                    nanos += int((thread / "schedstat").read_text().split()[0])
+    return nanos / 1e9
+
+
+def warm_up(store: S, workloads: Sequence[Workload[S]], awaits_jit: bool) -> None:
+    deadline = time.monotonic() + MAX_WARM_UP_SECONDS
+    while (started := time.monotonic()) < deadline:
+        before = compiler_seconds()
+        for workload in workloads:
+            workload(store)
+        if not awaits_jit or 0 <= compiler_seconds() - before < MAX_COMPILER_LOAD * (time.monotonic() - started):
+            return
+    print(f"warning: the figures of {store.name} include some JIT warm-up", file=sys.stderr)
+
+
+def compare(
+    title: str,
+    stores: Sequence[S],
+    workloads: Sequence[Workload[S]],
+    options: argparse.Namespace,
+    awaits_jit: bool = True,
+) -> None:
+    """Measures the stores in alternating rounds, after a warm-up, and prints a table of medians."""
+    for store in stores:
+        warm_up(store, workloads, awaits_jit)
+    settle(max((store.background_delay_seconds for store in stores), default=0), options)
+
     figures: dict[str, dict[S, list[float]]] = defaultdict(lambda: defaultdict(list))
-    for number in range(options.rounds + 1):
+    for number in range(1, options.rounds + 1):
         for store in stores:
             for workload in workloads:
                 for row, figure in workload(store).items():
                     print(f"{title}, round {number}, {store.name}, {row}: {figure:,.0f}", file=sys.stderr)
-                    if number > 0:
-                        figures[row][store].append(figure)
+                    figures[row][store].append(figure)
             settle(store.background_delay_seconds, options)
 
     print_table(title, [(store.name, {row: summarize(figures[row][store]) for row in figures}) for store in stores])
