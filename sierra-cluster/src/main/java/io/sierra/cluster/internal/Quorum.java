@@ -2,7 +2,10 @@ package io.sierra.cluster.internal;
 
 /** Whether enough voters of a partition can commit. Later constants are more severe. */
 public enum Quorum {
-    /** A partition in this state that has no leader is electing one. */
+    /**
+     * A partition in this state that has no leader is electing one. `leader_settled=1` means that a
+     * high number of leader changes is old, or due to restarts and moves.
+     */
     PRESENT(""),
     UNKNOWN(
             "no running node has reported a replica. Start the nodes that are down. If all nodes"

@@ -133,7 +133,9 @@ final class DiskRollbackScenario {
                 continue;
             }
             List<StoredEvent> events = eventsOf(process.store(), partitionId);
-            if (known.containsKey(server)) {
+            if (known.containsKey(server) && process.hasDeletedLog(partitionId)) {
+                events = known.get(server).get(partitionId); // must agree with the other nodes
+            } else if (known.containsKey(server)) {
                 requireSameStart(server, events, known.get(server).get(partitionId), true);
             }
             Conflict conflict = process.viewOf(partitionId).conflict();

@@ -407,6 +407,13 @@ final class SimulatedProcess {
                         >= store.replicatedLogs().configurationIndex(partitionId);
     }
 
+    /** Returns true if this node has deleted its log of a partition that moved away (rule M7). */
+    boolean hasDeletedLog(int partitionId) {
+        return clientSide.known().removed().floors().containsKey(partitionId)
+                && !clientSide.known().isHere(partitionId)
+                && store.reader().watermark(partitionId) == 0;
+    }
+
     /** Simulates the leader's metadata broadcast, which tells removed replicas of their removal. */
     void onLeadersView(int partitionId, PartitionView leaders) {
         if (leaders.confirmedIndex() >= leaders.configurationIndex()
