@@ -2,10 +2,7 @@ package io.sierra.cluster.internal;
 
 /** Whether enough voters of a partition can commit. Later constants are more severe. */
 public enum Quorum {
-    /**
-     * A partition in this state that has no leader is electing one. `leader_settled=1` means that a
-     * high number of leader changes is old, or due to restarts and moves.
-     */
+    /** A partition in this state that has no leader is electing one. */
     PRESENT(""),
     UNKNOWN(
             "no running node has reported a replica. Start the nodes that are down. If all nodes"

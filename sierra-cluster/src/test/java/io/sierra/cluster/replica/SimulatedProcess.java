@@ -411,7 +411,7 @@ final class SimulatedProcess {
     boolean hasDeletedLog(int partitionId) {
         return clientSide.known().removed().floors().containsKey(partitionId)
                 && !clientSide.known().isHere(partitionId)
-                && store.reader().watermark(partitionId) == 0;
+                && store().reader().watermark(partitionId) == 0;
     }
 
     /** Simulates the leader's metadata broadcast, which tells removed replicas of their removal. */

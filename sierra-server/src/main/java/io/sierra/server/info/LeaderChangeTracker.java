@@ -20,13 +20,13 @@ final class LeaderChangeTracker {
 
     private final Map<Integer, Sample> samples = new ConcurrentHashMap<>();
     private final Map<Integer, Long> startMillisByNode = new HashMap<>();
-    private int lastStartedNode = -1;
+    private final Map<Integer, Long> restartNanosByNode = new HashMap<>();
 
     /** Of the {@code total} changes, the first {@code ignored} are old or explained. */
     private record Sample(long total, long ignored, long changedNanos, List<Integer> placement) {}
 
     void sample(ClusterStatus status, long nowNanos) {
-        boolean hasAnotherNodeStarted = recordStarts(status.nodes());
+        boolean hasAnotherNodeStarted = recordStarts(status.nodes(), nowNanos);
         for (Partition partition : status.partitions()) {
             long total = partition.leaderChanges();
             Sample last = samples.get(partition.id());
@@ -44,14 +44,14 @@ final class LeaderChangeTracker {
         }
     }
 
-    /** Returns true if a node has started that was not also the previous node to start. */
-    private boolean recordStarts(List<Member> nodes) {
+    /** Returns true if a node has started for the first time within the quiet period. */
+    private boolean recordStarts(List<Member> nodes, long nowNanos) {
         boolean hasAnotherNodeStarted = false;
         for (Member node : nodes) {
             Long before = startMillisByNode.put(node.index(), node.upSinceMillis());
             if (before != null && before != node.upSinceMillis()) {
-                hasAnotherNodeStarted |= node.index() != lastStartedNode;
-                lastStartedNode = node.index();
+                Long previous = restartNanosByNode.put(node.index(), nowNanos);
+                hasAnotherNodeStarted |= previous == null || nowNanos - previous >= QUIET_NANOS;
             }
         }
         return hasAnotherNodeStarted;

@@ -38,7 +38,10 @@ final class RetainedSharesTest {
 
             // Indexes fill their share only if the disk stalls, and each parking group costs a
             // sync.
-            long unfilled = share(client, "indexes") + share(client, "parked_streams");
+            long unfilled =
+                    share(client, "indexes")
+                            + share(client, "selection_index")
+                            + share(client, "parked_streams");
             assertThat(server.liveHeapBytes() + unfilled).isLessThan((long) mebibytes << 20);
             assertThat(isCached(client)).isFalse();
             assertThat(client.call("EAPPEND", "last", "E", PAYLOAD)).startsWith("*12");

@@ -189,10 +189,10 @@ final class ClusterInfoTest {
         assertThat(sampleAfter(1, 2)).doesNotContain(FLAPPING);
         for (int restart = 0; restart < 10; restart++) {
             cluster.startMillis[1 + restart % 2]++;
-            assertThat(sampleAfter(1, 2)).doesNotContain(FLAPPING);
+            assertThat(sampleAfter(5, 2)).doesNotContain(FLAPPING);
         }
         for (int crash = 1; crash <= 5; crash++) {
-            cluster.startMillis[2]++;
+            cluster.startMillis[2 - crash % 2]++;
             assertThat(sampleAfter(1, 2).contains(FLAPPING)).isEqualTo(crash == 5);
         }
     }

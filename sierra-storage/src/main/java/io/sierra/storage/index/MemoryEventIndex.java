@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class MemoryEventIndex {
-    private static final int PAGE_BITS = 7;
+    private static final int PAGE_BITS = 8;
     private static final int PAGE_COUNT = 1 << PAGE_BITS;
     private static final int FIRST_CAPACITY = 8;
     private static final int BYTES_PER_SLOT = Long.BYTES + Integer.BYTES;
