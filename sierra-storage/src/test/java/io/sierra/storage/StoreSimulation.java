@@ -411,11 +411,15 @@ final class StoreSimulation {
 
     /** Runs the maintenance that a server runs once a second. */
     private void maintain(BucketStore bucket) {
+        boolean hasDelayedBatch = bucket.waitsForRoom();
         trace.note("look %d", bucket.bucketId());
         try {
             bucket.runMaintenance();
         } catch (IOException e) {
             requireFailed(bucket);
+        }
+        if (hasDelayedBatch) {
+            noteVisible(bucket); // a segment roll writes and commits the batch
         }
     }
 
