@@ -221,9 +221,9 @@ final class StoreBackedLog implements ReplicaLog {
         if (blockedIndex == 0) {
             LOG.warn(
                     "partition {} stays on its current replicas, because a log with an accepted"
-                        + " data loss cannot be copied. Keep this node's data. To replicate the"
-                        + " partition, run `sierradb export`, and `sierradb import` into a new"
-                        + " cluster",
+                            + " data loss cannot be copied. Keep this node's data. To replicate the"
+                            + " partition, run `sierradb export`, and `sierradb import` into a new"
+                            + " cluster",
                     partitionId);
         }
         blockedIndex = Math.max(blockedIndex, index);
