@@ -53,7 +53,9 @@ final class MemoryServer implements AutoCloseable {
                 start(() -> serve(client));
             }
         } catch (IOException e) {
-            close();
+            // The server has been closed, or cannot accept connections.
+        } finally {
+            close(); // accept() can return a client while another thread closes the server
         }
     }
 

@@ -52,6 +52,7 @@ final class FakeServer implements AutoCloseable {
     }
 
     private final ServerSocket listener;
+    private final Thread acceptor;
     private final List<StoredEvent> events = new ArrayList<>();
     private final List<Socket> connections = new ArrayList<>();
 
@@ -68,7 +69,7 @@ final class FakeServer implements AutoCloseable {
 
     FakeServer() throws IOException {
         listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-        Thread.ofVirtual().start(this::acceptAll);
+        acceptor = Thread.ofVirtual().start(this::acceptAll);
     }
 
     HostAndPort address() {
@@ -271,10 +272,17 @@ final class FakeServer implements AutoCloseable {
     }
 
     @Override
-    public synchronized void close() throws IOException {
+    public void close() throws IOException {
         listener.close();
-        for (Socket connection : connections) {
-            connection.close();
+        try {
+            acceptor.join(); // the port stays open until the thread has left accept()
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+        synchronized (this) {
+            for (Socket connection : connections) {
+                connection.close();
+            }
         }
     }
 }
