@@ -1,16 +1,7 @@
 package io.sierra.client.internal.connection;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.client.ClientFixtures;
-import io.sierra.client.resp.RespConnection;
-import io.sierra.client.resp.RespValue;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -49,58 +40,30 @@ final class NodeDiscoveryTest {
     @Timeout(120)
     void lostQuorum_isDetectedWhileBarriersFailOrHang() throws Exception {
         for (String barrierReply : List.of("-CLUSTERDOWN no quorum\r\n", "")) {
-            try (ServerSocket listener =
-                    new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-                new Thread(() -> serveWithoutQuorum(listener, barrierReply)).start();
-                List<NodeAddress> nodes =
-                        List.of(NodeAddress.parse("127.0.0.1:" + listener.getLocalPort()));
-                NodeConnector connector =
-                        NodeConnector.of(
-                                /* tls= */ null,
-                                /* user= */ null,
-                                "",
-                                "",
-                                nodes,
-                                /* discovers= */ true);
-                try (RetryingDispatcher dispatcher =
-                        new RetryingDispatcher(
-                                nodes,
-                                connector,
-                                ClientFixtures.EXCEPTIONS,
-                                Duration.ofMinutes(1),
-                                1)) {
-                    dispatcher.onConnected(nodes.get(0), 0);
-                    while (!dispatcher.lacksQuorum(0, /* hasBarrierFailed= */ false)) {
-                        Thread.sleep(10);
-                    }
+            try (FakeNode node = new FakeNode();
+                    RetryingDispatcher dispatcher =
+                            node.dispatcher(node.connector(/* discovers= */ true), 1)) {
+                node.serve(words -> replyWithoutQuorum(words.get(0), barrierReply));
+                dispatcher.onConnected(node.address, 0);
+                while (!dispatcher.lacksQuorum(0, /* hasBarrierFailed= */ false)) {
+                    Thread.sleep(10);
                 }
             }
         }
     }
 
-    private static void serveWithoutQuorum(ServerSocket listener, String barrierReply) {
+    private static String replyWithoutQuorum(String command, String barrierReply) {
         String info =
                 """
                 cluster_this_node:0
                 cluster_node_0:state=up
                 cluster_partition_0:leader=-1,voters=0+1+2
                 """;
-        try (Socket socket = listener.accept();
-                RespConnection connection = new RespConnection(socket, socket)) {
-            new Thread(() -> serveWithoutQuorum(listener, barrierReply)).start();
-            while (true) {
-                RespValue.Array command = (RespValue.Array) connection.reader().read();
-                String reply =
-                        switch (command.elements().get(0).toString()) {
-                            case "HELLO" -> "%2\r\n+num_partitions\r\n:1\r\n+node\r\n:0\r\n";
-                            case "INFO" -> "$" + info.length() + "\r\n" + info + "\r\n";
-                            default -> barrierReply;
-                        };
-                socket.getOutputStream().write(reply.getBytes(UTF_8));
-            }
-        } catch (IOException e) {
-            // The client or the test has finished.
-        }
+        return switch (command) {
+            case "HELLO" -> "%2\r\n+num_partitions\r\n:1\r\n+node\r\n:0\r\n";
+            case "INFO" -> "$" + info.length() + "\r\n" + info + "\r\n";
+            default -> barrierReply;
+        };
     }
 
     @Test
