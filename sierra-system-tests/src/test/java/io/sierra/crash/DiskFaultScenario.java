@@ -3,7 +3,6 @@ package io.sierra.crash;
 import static io.sierra.crash.InvariantViolation.require;
 import static io.sierra.crash.InvariantViolation.requireWithin;
 
-import io.sierra.crash.AppendAttempt.Outcome;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.IOException;
 import java.io.InputStream;
@@ -58,12 +57,13 @@ final class DiskFaultScenario {
                 run.log("%s failed during preallocation, appends continue", call);
             }
             run.log("refused: %s", store.rejections());
-            long stored = storedInFailedBucket(store);
+            // A writer may not have read an acknowledgment from before the failure yet.
+            int sentEarlier = store.ledger().attempts().size();
             store.awaitProgress(WAIT_TIMEOUT_SECONDS); // progress in the other bucket
             TimeUnit.MILLISECONDS.sleep(AFTERWARDS_MILLIS);
             store.stopLoad();
             require(
-                    storedInFailedBucket(store) == stored,
+                    storedInFailedBucket(store, sentEarlier) == 0,
                     "bucket 0 acknowledged appends after its %s had failed",
                     call);
             requireFailureIsReported(store);
@@ -94,10 +94,12 @@ final class DiskFaultScenario {
         } finally {
             Files.delete(control);
         }
-        long stored = storedInFailedBucket(store);
+        int sentEarlier = store.ledger().attempts().size();
         requireWithin(
                 WAIT_TIMEOUT_SECONDS,
-                () -> store.wasRejected(WRITE_FAILED) || storedInFailedBucket(store) > stored,
+                () ->
+                        store.wasRejected(WRITE_FAILED)
+                                || storedInFailedBucket(store, sentEarlier) > 0,
                 () -> "appends to bucket 0 did not resume after " + store.rejections());
         return store.wasRejected(WRITE_FAILED);
     }
@@ -120,8 +122,9 @@ final class DiskFaultScenario {
                 "the log does not say that the bucket has failed");
     }
 
-    private static long storedInFailedBucket(StoreUnderTest store) {
-        return store.ledger().with(Outcome.STORED).stream()
+    private static long storedInFailedBucket(StoreUnderTest store, int skippedAttempts) {
+        return store.ledger().attempts().stream()
+                .skip(skippedAttempts)
                 .filter(attempt -> !attempt.positions().isEmpty())
                 .filter(attempt ->
                         attempt.positions().getFirst().partitionId() % SHAPE.buckets()
