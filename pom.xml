@@ -105,6 +105,8 @@
     <tests.system.excluded>true</tests.system.excluded>
     <!-- Hundreds of tests log in. The server's system tests hash passwords at the production cost. -->
     <tests.passwordIterations>1000</tests.passwordIterations>
+    <!-- Unwritten indexes at which appends get MAILBOXFULL. Empty for the production limit. -->
+    <tests.pendingSealLimit>256</tests.pendingSealLimit>
     <!-- If true, tests rewrite the generated pages of the manual instead of comparing them. -->
     <sierra.docs.update>false</sierra.docs.update>
     <!-- Test JVMs for each module. Modules whose tests mostly wait for timeouts have more. TestJvmLimiter caps the total. -->
@@ -468,6 +470,7 @@
             <sierra.fullScale>${tests.fullScale}</sierra.fullScale>
             <sierra.passwordIterations>${tests.passwordIterations}</sierra.passwordIterations>
             <sierra.countWaitMillis>5000</sierra.countWaitMillis>
+            <sierra.pendingSealLimit>${tests.pendingSealLimit}</sierra.pendingSealLimit>
             <sierra.docs.update>${sierra.docs.update}</sierra.docs.update>
           </systemPropertyVariables>
         </configuration>

@@ -77,6 +77,7 @@ public final class PreviousReleaseSuite {
         List<String> java = new ArrayList<>(List.of(ChildJvm.JAVA));
         java.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
         java.addAll(List.of("-Dsierra.passwordIterations=1000", "-Dsierra.countWaitMillis=5000"));
+        java.add("-Dsierra.pendingSealLimit=256");
         java.addAll(List.of("-cp", classPath, PreviousReleaseRunner.class.getName()));
         java.addAll(List.of(classes, DIFFERENCES.toString()));
         java.addAll(excluded);

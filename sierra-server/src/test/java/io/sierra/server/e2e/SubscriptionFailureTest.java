@@ -76,7 +76,7 @@ class SubscriptionFailureTest {
         }
     }
 
-    /** Fills several segments, in small bursts so that a slow disk cannot overflow the queue. */
+    /** Fills several segments. */
     private static void fill(RespClient client) throws IOException {
         int atOnce = 20;
         for (int i = 0; i < EVENTS; i += atOnce) {

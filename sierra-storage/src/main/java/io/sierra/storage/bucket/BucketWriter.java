@@ -42,6 +42,12 @@ final class BucketWriter implements AutoCloseable {
     /** Maximum number of sealed indexes that may wait in memory to be written to disk. */
     private static final int MAX_PENDING_SEALS = 4;
 
+    /**
+     * Tests raise the limit, because their small segments fill faster than a thread is scheduled.
+     */
+    private static final int PENDING_SEAL_LIMIT =
+            Integer.getInteger("sierra.pendingSealLimit", MAX_PENDING_SEALS);
+
     /** Longest frame that recovery can read into a single buffer, in whole blocks. */
     private static final long MAX_RECOVERABLE_BYTES =
             Integer.MAX_VALUE - 2L * FileWindow.BLOCK_BYTES;
@@ -486,7 +492,7 @@ final class BucketWriter implements AutoCloseable {
     }
 
     private boolean tooManySealsPending() {
-        return index.pendingSeals() >= MAX_PENDING_SEALS;
+        return index.pendingSeals() >= PENDING_SEAL_LIMIT;
     }
 
     /** Returns back-pressure while indexes await writing, or the error that blocks the writing. */
