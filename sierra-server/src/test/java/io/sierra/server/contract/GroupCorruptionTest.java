@@ -91,7 +91,7 @@ class GroupCorruptionTest {
                 TestGroupMember first = new TestGroupMember(server.connect(), "first");
                 TestGroupMember second = new TestGroupMember(server.connect(), "second")) {
             while (!ackAndCollectStreams(first, second).equals(readable)
-                    || !TestGroupMember.groupAt(client).map().containsKey("unreadable")) {}
+                    || !isUnreadable(client)) {}
 
             assertThat(TestGroupMember.groupAt(client).get("unreadable").elements())
                     .extracting(RespReply::number)
@@ -193,6 +193,7 @@ class GroupCorruptionTest {
         }
     }
 
+    /** Returns false while listings fail, because the corrupt segment has no catalogue file yet. */
     private static boolean isUnreadable(RespClient client) throws IOException {
         client.call("HELLO", "3");
         List<RespReply> groups = RespReply.parse(client.call("ESUBS", "GROUPS")).elements();

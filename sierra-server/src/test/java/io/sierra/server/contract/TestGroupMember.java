@@ -35,7 +35,9 @@ final class TestGroupMember implements AutoCloseable {
     /** Returns the group's entry in the reply to {@code ESUBS GROUPS}. */
     static RespReply groupAt(RespClient client) throws IOException {
         client.call("HELLO", "3");
-        return RespReply.parse(client.call("ESUBS", "GROUPS")).elements().getFirst();
+        RespReply groups = RespReply.parse(client.call("ESUBS", "GROUPS"));
+        assertThat(groups.elements()).as(groups.text()).isNotEmpty();
+        return groups.elements().getFirst();
     }
 
     /** Sends a command, and records any pushes that arrive before the reply. */
