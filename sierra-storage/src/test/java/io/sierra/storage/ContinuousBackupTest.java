@@ -468,6 +468,49 @@ final class ContinuousBackupTest {
     }
 
     @Test
+    void lostManifestOfATakeover_hidesNoErasureOfTheOldStore() throws IOException {
+        MemoryDevice device = new MemoryDevice();
+        restoreInto(device, new Follower().run(), LaterDeletions.ALL);
+        store.append(KEPT);
+        Instant abandoned = new Follower().run();
+        store.erase(KEPT, store.head(KEPT));
+        new Follower().run();
+        foldBytes = OptionalLong.of(1);
+        try (DeletionFixture restored = new DeletionFixture(device)) {
+            Follower successor = new Follower(restored, /* takesOver= */ true);
+            successor.run();
+            String manifest = bucket.keys("manifests").getLast();
+            restored.fill(1);
+            successor.run();
+            bucket.delete(manifest);
+        }
+
+        assertThat(stateAt(abandoned)).isEqualTo(store.state());
+        assertThat(warnings).singleElement().asString().contains("until the next base");
+    }
+
+    @Test
+    void takeoverWithALostSegment_deletesNoEventOfTheOldStore() throws IOException {
+        MemoryDevice device = new MemoryDevice();
+        restoreInto(device, new Follower().run(), LaterDeletions.ALL);
+        store.append(KEPT);
+        Instant abandoned = new Follower().run();
+        List<String> older = bucket.keys("segments");
+        try (DeletionFixture restored = new DeletionFixture(device)) {
+            restored.append(KEPT);
+            Follower successor = new Follower(restored, /* takesOver= */ true);
+            successor.run();
+            restored.erase(KEPT, restored.head(KEPT));
+            successor.run();
+        }
+        bucket.keys("segments").stream()
+                .filter(key -> !older.contains(key))
+                .forEach(bucket.contents::remove);
+
+        assertThat(stateAt(abandoned)).isEqualTo(store.state());
+    }
+
+    @Test
     void divergedStoreWithTheSameHistoryId_needsATakeover() throws IOException {
         new Follower().run();
         store.close();

@@ -13,6 +13,7 @@ import io.sierra.storage.backup.Restore;
 import io.sierra.storage.backup.TargetLocation;
 import io.sierra.storage.backup.internal.DivergedStoreException;
 import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
@@ -25,6 +26,7 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -125,6 +127,40 @@ final class IncrementalBackupTest {
             fault.applyTo(target, compressed.segments().getFirst());
             restore(backUp(disk));
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void fullTarget_keepsTheLastBackupThatCanBeRestored(
+            BackupTargetFault fault, @TempDir Path staging) throws IOException {
+        List<BackupManifest> backups = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            append(disk, 1);
+            backups.add(backUp(disk));
+        }
+        fault.applyTo(target, backups.getLast().segments().getLast());
+        FaultyObjectStore bucket = new FaultyObjectStore(() -> Instant.EPOCH);
+        for (String folder : List.of("manifests", "segments/00000")) {
+            for (String name : target.list(folder)) {
+                bucket.create(folder + "/" + name, AtomicFile.read(target, folder + "/" + name));
+            }
+        }
+
+        try (BackupTarget full = TargetLocation.ofBucket(bucket, staging).open()) {
+            assertThat(full.pruneFull(backups.getFirst().storeId(), 1))
+                    .containsExactly(backups.getFirst().id());
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "/mnt/quota is in use by another backup, false",
+        "s3://quotations/log/1 is missing, false",
+        "/mnt/backup/LOCK: Disk quota exceeded, true",
+        "s3://shop/log/1: QuotaExceeded, true"
+    })
+    void nameOfATarget_doesNotMakeItFull(String error, boolean isFull) {
+        assertThat(BackupTarget.meansFull(error)).isEqualTo(isFull);
     }
 
     @Test

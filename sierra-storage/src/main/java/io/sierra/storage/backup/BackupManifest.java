@@ -121,6 +121,10 @@ public record BackupManifest(
         return manifest.withChecksum(manifest.computedChecksum());
     }
 
+    boolean lags() {
+        return formatVersion == FORMAT_VERSION_OF_LAGGING;
+    }
+
     /** Picks the oldest format version that suffices, so that older releases can read it. */
     private static int formatVersionOf(MetaFile store, List<SegmentCopy> segments) {
         if (segments.stream().anyMatch(copy -> copy.file().endsWith(BackupTarget.PACKED_SUFFIX))) {

@@ -187,7 +187,8 @@ public final class BackupTarget implements AutoCloseable {
     /** Returns true if an error message means that a target has no space for a write. */
     @Internal
     public static boolean meansFull(@Nullable String message) {
-        return message != null && FULL.matcher(message).find();
+        // A path may contain any word.
+        return message != null && FULL.matcher(message.replaceAll("/\\S*", "")).find();
     }
 
     /** Rejects a directory with unrelated files, which could be confused with backup files. */
@@ -390,8 +391,8 @@ public final class BackupTarget implements AutoCloseable {
                             .map(Integer::valueOf)
                             .collect(Collectors.toCollection(TreeSet::new))
                     : Set.of();
-        } catch (NumberFormatException e) {
-            throw new IOException(device.describe(laggingPath(id)) + " is corrupt", e);
+        } catch (NumberFormatException _) {
+            return Set.of(); // see RecoveryPoints.unknownLagIn
         }
     }
 
@@ -556,7 +557,11 @@ public final class BackupTarget implements AutoCloseable {
         List<BackupManifest> manifests = contents().readable();
         List<String> removed = new ArrayList<>();
         if (storeId().equals(Optional.of(storeId)) && !ObjectLease.isHeld(objects())) {
-            for (BackupManifest manifest : manifests.subList(0, firstToKeep(manifests, keep))) {
+            int end = firstToKeep(manifests, keep);
+            if (end > 0) { // no new backup has verified the files that remain
+                end = Math.min(end, newestVerified(manifests).orElse(end));
+            }
+            for (BackupManifest manifest : manifests.subList(0, end)) {
                 if (replaces(manifests.getLast(), manifest)) {
                     removed.add(manifest.id());
                 }
@@ -564,6 +569,22 @@ public final class BackupTarget implements AutoCloseable {
             removeWithoutLock(removed);
         }
         return removed;
+    }
+
+    /** Returns the index of the newest complete backup whose files are intact. */
+    private OptionalInt newestVerified(List<BackupManifest> manifests) throws IOException {
+        ReusableCopies intact = new ReusableCopies(this, BackupListener.NONE);
+        for (int i = manifests.size() - 1; i >= 0; i--) {
+            BackupManifest backup = manifests.get(i);
+            boolean isIntact = backup.damages().isEmpty() && !backup.lags();
+            for (SegmentCopy copy : backup.segments()) {
+                isIntact = isIntact && intact.contains(copy);
+            }
+            if (isIntact) {
+                return OptionalInt.of(i);
+            }
+        }
+        return OptionalInt.empty();
     }
 
     /** Tries to clean up after a failed backup. The caller must hold the lock. */
@@ -576,12 +597,10 @@ public final class BackupTarget implements AutoCloseable {
         }
     }
 
-    private int firstToKeep(List<BackupManifest> manifests, int intactCount) throws IOException {
+    private static int firstToKeep(List<BackupManifest> manifests, int intactCount) {
         int left = intactCount;
         for (int i = manifests.size() - 1; i >= 0; i--) {
-            if (manifests.get(i).damages().isEmpty()
-                    && !device.exists(laggingPath(manifests.get(i).id()))
-                    && --left == 0) {
+            if (manifests.get(i).damages().isEmpty() && !manifests.get(i).lags() && --left == 0) {
                 return i;
             }
         }

@@ -75,10 +75,11 @@ final class DeltaCursor implements AutoCloseable {
                         ? isFenced
                         : delta.kind() == DeltaHeader.Kind.START && end == Long.MAX_VALUE) {
                     problems.accept(
-                            "%s belongs to a base whose manifest was lost or never completed, so the events that were stored from %s on cannot be restored"
+                            "%s belongs to a base whose manifest was lost or never completed, so the recovery points from %s %s cannot be restored"
                                     .formatted(
                                             log.describe(delta.number()),
-                                            Instant.ofEpochMilli(delta.millis())));
+                                            Instant.ofEpochMilli(delta.millis()),
+                                            end == Long.MAX_VALUE ? "on" : "until the next base"));
                     return;
                 }
                 isFenced |= !delta.continuesChain();

@@ -70,6 +70,9 @@ final class LaterTombstoneScanner {
 
     private @Nullable SharedHistory shared;
 
+    /** True if {@link #chainStart} is of another history, and corruption may hide a difference. */
+    private boolean isTakeoverCorrupt;
+
     private record EventPosition(int partitionId, long sequence) {}
 
     private record LocatedFingerprint(
@@ -141,15 +144,21 @@ final class LaterTombstoneScanner {
                 previous = later;
             }
         }
+        if (deletions != LaterDeletions.NONE && !previous.id().equals(manifest.id())) {
+            points.unknownLagIn(previous)
+                    .ifPresent(problem ->
+                            listener.incomplete(problem + ": repeat the recent erasures"));
+        }
     }
 
     private void collectFrom(BackupManifest later, BackupManifest previous) throws IOException {
         boolean isFolded = points.isFolded(later.id()) && points.haveSameHistory(previous, later);
+        ScanResult theirs = scanUnshared(later, manifest);
         if (!isFolded) {
             chainStart = later;
             shared = null;
+            isTakeoverCorrupt = !problems.isEmpty() && !points.haveSameHistory(manifest, later);
         }
-        ScanResult theirs = scanUnshared(later, manifest);
         if (isFolded && !problems.isEmpty()) {
             problems.clear();
             points.scanChain(
@@ -159,7 +168,9 @@ final class LaterTombstoneScanner {
         scanDeltas(later, theirs);
         BackupManifest start = Objects.requireNonNullElse(chainStart, later);
         if (theirs.records.isEmpty()
-                || (continuesRestoredBackup(start) && continuesRestoredBackup(later))) {
+                || ((!isTakeoverCorrupt || reachesAllLastEvents(theirs))
+                        && continuesRestoredBackup(start)
+                        && continuesRestoredBackup(later))) {
             spool.accept(theirs.records);
         } else if (theirs.records.hasTombstones()) {
             listener.ofAnotherHistory(later.id());
@@ -171,6 +182,13 @@ final class LaterTombstoneScanner {
             }
         }
         problems.clear();
+    }
+
+    private boolean reachesAllLastEvents(ScanResult scanned) {
+        return scanned.fingerprints.values().stream()
+                .map(LocatedFingerprint::position)
+                .collect(Collectors.toMap(EventPosition::partitionId, EventPosition::sequence))
+                .equals(lastSequences);
     }
 
     private void addIfShared(

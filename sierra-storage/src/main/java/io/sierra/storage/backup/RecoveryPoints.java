@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Consumer;
 
 /** Selects, lists and verifies the times to which a target can be restored. */
@@ -98,6 +99,15 @@ public final class RecoveryPoints {
         return BackupId.isBase(backup.id())
                 ? entryOf(backup.id()).map(DeltaHeader::lagging).orElse(Set.of())
                 : target.markedLagging(backup.id());
+    }
+
+    /** Describes the problem if partitions end early that {@link #laggingIn} cannot name. */
+    public Optional<String> unknownLagIn(BackupManifest backup) throws IOException {
+        return backup.lags() && laggingIn(backup).isEmpty()
+                ? Optional.of(
+                        "some partitions end early in backup %s, but their list is missing or corrupt"
+                                .formatted(backup.id()))
+                : Optional.empty();
     }
 
     /** Returns the partitions whose newest events, and so their erasures, the target lacks. */
@@ -287,10 +297,13 @@ public final class RecoveryPoints {
             return;
         }
         Optional<Long> next = nextBase(id, ids);
-        // A base lacks the tombstones after the end of a lagging partition.
+        Optional<UUID> history = entryOf(id).map(DeltaHeader::history);
+        // A base lacks the tombstones after the end of a lagging partition. If the manifest of a
+        // takeover is lost, the next base was folded from the deltas of another history.
         if (next.isEmpty()
                 || log.headerIfIntact(next.get())
                         .filter(entry -> entry.continuesChain() && entry.lagging().isEmpty())
+                        .filter(entry -> history.equals(Optional.of(entry.history())))
                         .isEmpty()) {
             scanChain(id, next.orElse(Long.MAX_VALUE), sink, problems);
         }

@@ -220,6 +220,9 @@ public final class Restore {
                                 requiredId,
                                 listener)
                         .mapSegments(copy -> originals.getOrDefault(copy, copy));
+        if (base.lags() && manifest.id().equals(base.id())) {
+            manifest = manifest.asLagging(); // even if the list of the partitions is lost
+        }
         store = manifest.store();
     }
 

@@ -302,6 +302,7 @@ final class BackupCommand extends StoreCommand {
             }
             List<String> removed;
             try (BackupTarget backups = location.open()) {
+                backups.limitChecksumsTo(_ -> !skipChecksums);
                 removed = backups.pruneFull(storeId, keep);
             }
             if (removed.isEmpty()) {

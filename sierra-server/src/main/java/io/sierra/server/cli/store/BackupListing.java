@@ -30,7 +30,9 @@ final class BackupListing {
         Map<SegmentCopy, Optional<String>> checked = new HashMap<>();
         for (BackupManifest manifest : contents.readable()) {
             List<String> found = new ArrayList<>(manifest.damages());
+            Optional<String> unknownLag = points.unknownLagIn(manifest);
             if (verifies) {
+                unknownLag.ifPresent(found::add);
                 for (SegmentCopy copy : manifest.segments()) {
                     if (!copy.file().isEmpty() && !checked.containsKey(copy)) {
                         checked.put(copy, backups.problemOf(copy));
@@ -50,7 +52,9 @@ final class BackupListing {
                     manifest.lengthBytes(),
                     backups.isPartial(manifest)
                             ? ", PARTIAL"
-                            : points.laggingIn(manifest).isEmpty() ? "" : ", INCOMPLETE",
+                            : points.laggingIn(manifest).isEmpty() && unknownLag.isEmpty()
+                                    ? ""
+                                    : ", INCOMPLETE",
                     !found.isEmpty() ? ", DAMAGED" : verifies ? ", verified" : "");
             out.flush();
         }

@@ -204,6 +204,7 @@ final class RestoreCommand extends StoreCommand {
                                     + "  sierradb repair --accept-loss --dir "
                                     + ShellWord.of(directory));
                 }
+                points.unknownLagIn(manifest).ifPresent(progress::incomplete);
                 for (int id : points.laggingIn(manifest)) {
                     EarlyEndMarker.create(device, id);
                     long end =

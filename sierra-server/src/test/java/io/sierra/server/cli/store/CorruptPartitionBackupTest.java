@@ -144,6 +144,30 @@ final class CorruptPartitionBackupTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"'', true", "'', false", "--take-over, true"})
+    void lostListOfLaggingPartitions_isReported(String option, boolean isDeleted)
+            throws IOException {
+        call("live", "EAPPEND bob E b0");
+        String before = selectorOf(backUp(0, ""));
+        call("live", "EAPPEND ada E " + LOST, LARGE, LARGE, LARGE);
+        corrupt();
+        backUp(1, option);
+        Path list =
+                (option.isEmpty() ? files("target", ".lagging") : files("target/log", ""))
+                        .getLast();
+        Files.writeString(list, "?");
+        if (isDeleted) {
+            Files.delete(list);
+        }
+
+        assertThat(run(1, "restore target --dir newest").err())
+                .contains("some partitions end early");
+        assertThat(run(1, "restore target --dir older " + before).out())
+                .contains("restored backup");
+        assertThat(run(1, "backup --verify target").out()).contains("INCOMPLETE");
+    }
+
     /** 0.5.0 reads manifests up to version 5, and entries with an upper-case kind. */
     @ParameterizedTest
     @ValueSource(strings = {"", "--take-over"})
