@@ -99,20 +99,26 @@ final class RejectionApplier {
         long atMillis = previous == null ? nowMillis : Math.max(nowMillis, previous.atMillis() + 1);
         SetAside aside = share.aside().with(event, atMillis);
         String key = RejectionNote.keyOf(id, aside.streams().getLast());
-        notes.put(key, noteOf(rejected, deliveries));
+        boolean wasHeldBack = previous == null && deliveries > 1 && old.aside().blamesRejection();
+        notes.put(key, noteOf(rejected, deliveries, wasHeldBack));
         Share parked = new Share(share.next(), share.owner(), aside);
         return restarts ? parked.restarted() : parked;
     }
 
-    private RejectionNote noteOf(RejectedEvent rejected, int deliveries) {
+    private RejectionNote noteOf(RejectedEvent rejected, int deliveries, boolean wasHeldBack) {
+        // Rejections at the limit of parked streams have not had the long delay for an outage.
+        int failures =
+                wasHeldBack && before.maxDeliveries() > 1
+                        ? Math.min(deliveries, before.maxDeliveries() - 1)
+                        : deliveries;
         long backoffMillis =
                 RedeliveryBackoff.streamDelayMillis(
-                        options.backoffMillis(), deliveries, before.maxDeliveries());
+                        options.backoffMillis(), failures, before.maxDeliveries());
         long delay = rejected.request().delayMillis();
         boolean isExhausted =
                 delay == Rejection.BACKOFF
                         && before.maxDeliveries() > 0
-                        && deliveries >= before.maxDeliveries();
+                        && failures >= before.maxDeliveries();
         long retryAt =
                 isExhausted || delay == Rejection.PARK
                         ? 0
