@@ -10,6 +10,7 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.dataformat.csv.CsvFactory;
 import com.fasterxml.jackson.dataformat.csv.CsvParser;
 import com.fasterxml.jackson.dataformat.csv.CsvSchema;
+import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.tool.JsonText;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -29,6 +30,7 @@ final class CsvReader implements RecordReader {
     /** Added to a byte that had a backslash before it. */
     private static final int ESCAPED = 0x100;
 
+    private static final String BYTE_ORDER_MARK = "\u00ef\u00bb\u00bf";
     private static final Set<String> NULLS = Set.of("", "NULL", "\\N");
     private static final Pattern BACKSLASH = Pattern.compile("\\\\[\\\\nrt0\"]");
 
@@ -40,6 +42,7 @@ final class CsvReader implements RecordReader {
 
     private final boolean isDetected;
     private List<String> header = List.of();
+    private List<String> columns = List.of();
     private boolean hasRows;
     private long lineNumber;
     private long nextLineNumber = 1;
@@ -135,8 +138,12 @@ final class CsvReader implements RecordReader {
         if (namesSeparator || row.stream().allMatch(String::isBlank)) {
             return record;
         }
-        if (header.isEmpty() || row.equals(header)) { // concatenated files repeat the header
+        if (header.isEmpty()) {
             header = row;
+            columns = row.stream().map(CsvReader::columnOf).toList();
+            return record;
+        }
+        if (repeatsHeader(row)) {
             return record;
         }
         hasRows = true;
@@ -162,6 +169,29 @@ final class CsvReader implements RecordReader {
             json.writeEndObject();
         }
         return record;
+    }
+
+    /** Returns true for the header of a concatenated file. Throws if its order differs. */
+    private boolean repeatsHeader(List<String> row) {
+        if (row.size() != columns.size() || !columns.contains(columnOf(row.getFirst()))) {
+            return false;
+        }
+        List<String> names = row.stream().map(CsvReader::columnOf).toList();
+        if (!names.equals(columns) && names.containsAll(columns)) {
+            // Not a bad line to skip, because the following rows would be misread.
+            throw new CommandFailedException(
+                    "line %d repeats the header with the columns in another order; import each part as a separate file"
+                            .formatted(lineNumber));
+        }
+        return names.equals(columns);
+    }
+
+    /** Also removes a byte-order mark, after which the parser keeps the quotation marks. */
+    private static String columnOf(String cell) {
+        return CsvHeader.columnOf(
+                cell.startsWith(BYTE_ORDER_MARK)
+                        ? cell.substring(BYTE_ORDER_MARK.length()).replace("\"", "")
+                        : cell);
     }
 
     private @Nullable List<String> readRow() throws IOException {

@@ -93,6 +93,17 @@ final class ImportFormatTest {
                 });
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"stream,name", "'stream','name'"})
+    void concatenatedFilesWithByteOrderMarks_haveNoHeaderAsAnEvent(String header)
+            throws IOException {
+        List<EventLine> events = new ArrayList<>();
+        String part = "\ufeff" + header + "\nstream,N\n";
+
+        assertThat(validate(List.of(part + part), Long.MAX_VALUE, events)).doesNotContain("line");
+        assertThat(events).extracting(EventLine::name).containsExactly("N", "N");
+    }
+
     /** The expected message, the file and its options. */
     static Stream<List<String>> badFiles() {
         return Stream.of(
@@ -122,6 +133,11 @@ final class ImportFormatTest {
                 List.of(
                         "different orders",
                         "stream,name,timestamp\ns,N,31/01/2024\ns,N,01/31/2024",
+                        "--skip-bad"),
+                List.of("line 3 repeats the header", "stream,name\ns,N\nname,stream\nN,s"),
+                List.of(
+                        "line 3 repeats the header",
+                        "stream,name\ns,N\nName,Stream\nN,s",
                         "--skip-bad"),
                 List.of("several rows", "Report\nstream,name\nname,stream\ns,N"),
                 List.of(
