@@ -73,7 +73,9 @@ record FilterHistory(
         return group.withShares(shares);
     }
 
-    /** Returns the history of an import, in which all filters start at the group's checkpoints. */
+    /**
+     * Returns the history of an import or a reset: all filters start at the group's checkpoints.
+     */
     FilterHistory movedTo(Group group) {
         return saved == null
                 ? NONE

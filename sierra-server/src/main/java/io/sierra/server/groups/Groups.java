@@ -258,11 +258,12 @@ public final class Groups implements AutoCloseable {
         GroupStateStream stream = existing(name);
         long[] positions = start.positions();
         stream.change(group -> {
+            Group next = group.setTo(positions);
             stream.setOptions(
                     stream.options()
                             .startedWith(stream.options().filter())
-                            .with(FilterHistory.NONE));
-            return group.setTo(positions);
+                            .with(stream.options().history().movedTo(next)));
+            return next;
         });
     }
 

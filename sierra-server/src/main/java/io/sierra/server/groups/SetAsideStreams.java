@@ -121,11 +121,20 @@ public final class SetAsideStreams {
         if (group != null) {
             addFirsts(group, firsts);
         }
+        // An older filter unparks the events that it does not select, without handling them.
+        Group rolledBack = stream.options().history().saved();
+        if (rolledBack != null) {
+            addFirsts(rolledBack, firsts);
+        }
         long bytes = (long) ENTRY_BYTES + stream.streamId().utf8().length;
         for (Place place : firsts.keySet()) {
             bytes += ENTRY_BYTES + place.stream().length();
         }
-        return new Summary(stream.nextVersion() - 1, usesParking(group), Map.copyOf(firsts), bytes);
+        return new Summary(
+                stream.nextVersion() - 1,
+                usesParking(group) || !firsts.isEmpty(),
+                Map.copyOf(firsts),
+                bytes);
     }
 
     private static boolean usesParking(@Nullable Group group) {

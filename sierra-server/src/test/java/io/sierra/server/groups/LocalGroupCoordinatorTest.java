@@ -24,6 +24,8 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -424,6 +426,62 @@ final class LocalGroupCoordinatorTest {
         join(member);
 
         assertThat(state().members()).extracting(Group.Member::id).containsExactly(member.id);
+    }
+
+    /** Runs a member of a release that acknowledges all events before {@code next}. */
+    private void runRelease(int version, long next) throws Exception {
+        TestMember member = joinRelease(version);
+        member.partitions.replaceAll((_, _) -> next);
+        group.leave(member);
+        group.reconcile();
+    }
+
+    private TestMember joinRelease(int version) throws Exception {
+        TestMember member =
+                new TestMember(new Filter(List.of("Name" + version), "")) {
+                    @Override
+                    public FilterOptions filterOptions() {
+                        return new FilterOptions(version, /* hasErasures= */ false);
+                    }
+                };
+        join(member);
+        group.reconcile();
+        return member;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0", "8"})
+    void resetDuringARollback_alsoSetsTheCheckpointsOfTheNewerFilter(long start) throws Exception {
+        runRelease(2, /* next= */ 3);
+        runRelease(1, /* next= */ 7);
+        long[] positions = new long[store.partitioning().partitionCount()];
+        Arrays.fill(positions, start);
+        try (Groups groups = new Groups(node)) {
+            groups.set("g", () -> positions);
+        }
+        runRelease(1, /* next= */ 9);
+
+        assertThat(joinRelease(2).partitions.values()).containsOnly(start);
+    }
+
+    @Test
+    void retention_keepsTheParkedEventsOfARolledBackFilter() throws Exception {
+        runRelease(2, /* next= */ 3);
+        Unacknowledged.Event event = new Unacknowledged.Event(0, 1, "s", 0);
+        change(known -> {
+            List<Group.Share> shares = new ArrayList<>(known.partitions());
+            shares.set(0, new Group.Share(3, null, SetAside.NOTHING.with(event, 1)));
+            return known.withShares(shares);
+        });
+        TestMember older = joinRelease(1);
+        change(known ->
+                known.redelivering(_ -> true, /* skips= */ false)
+                        .handedOver(older.id, Map.of(0, 3L))
+                        .moved(older.id, Map.of(0, 3L)));
+        assertThat(state().parkedStreams()).isEmpty();
+
+        assertThat(new SetAsideStreams(node).firstSequences())
+                .isEqualTo(Map.of(new SetAsideStreams.Place(0, "s"), 1L));
     }
 
     @Test
