@@ -2,10 +2,7 @@ package io.sierra.storage.backup;
 
 import java.io.IOException;
 
-/**
- * A backup cannot be continued, because it may hold stream versions that the store has lost. A
- * restore could not index such a version twice.
- */
+/** A backup cannot be continued, because it may hold events that the store has lost. */
 final class LostEventsInBackupException extends IOException {
     private static final long serialVersionUID = 1L;
 

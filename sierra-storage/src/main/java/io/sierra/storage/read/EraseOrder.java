@@ -64,8 +64,8 @@ public record EraseOrder(
     }
 
     /**
-     * Like {@link #of}, but returns a tombstone with an empty range if all events of the range have
-     * been trimmed. A restore that brings these events back needs the tombstone.
+     * Like {@link #of}, but also covers trimmed and lost events, which a restore can bring back.
+     * The range of the tombstone is empty if no other events remain.
      */
     @Internal
     public static @Nullable EraseOrder includingTrimmed(
@@ -79,27 +79,27 @@ public record EraseOrder(
             @Nullable EventId id,
             @Nullable String user)
             throws IOException {
-        EraseOrder existing =
-                of(
-                        reader,
-                        partitionId,
-                        streamId,
-                        key,
-                        watermark,
-                        firstVersion,
-                        lastVersion,
-                        id,
-                        user);
-        if (existing != null) {
-            return existing;
-        }
+        ScanRange versions = new ScanRange(firstVersion, lastVersion, /* isBackwards= */ false);
+        Erasure erasure =
+                find(reader, partitionId, streamId, key, watermark, versions, /* expiry= */ null);
         long last = Math.min(lastVersion, reader.streamVersion(streamId, key, watermark));
-        Erasure empty =
-                new Erasure(
-                        partitionId, 0, 0, 0, streamId, last + 1, last, watermark, watermark - 1);
-        return last < firstVersion
-                ? null
-                : of(empty, id, OrderFields.writeErasure(empty, key, user, firstVersion));
+        if (erasure == null && last < firstVersion) {
+            return null;
+        }
+        if (erasure == null || erasure.lastVersion() < last) {
+            erasure =
+                    new Erasure(
+                            partitionId,
+                            0,
+                            0,
+                            0,
+                            streamId,
+                            erasure == null ? last + 1 : erasure.firstVersion(),
+                            last,
+                            erasure == null ? watermark : erasure.firstSequence(),
+                            watermark - 1);
+        }
+        return of(erasure, id, OrderFields.writeErasure(erasure, key, user, firstVersion));
     }
 
     /** Describes the events that currently exist in a version range; null if there are none. */

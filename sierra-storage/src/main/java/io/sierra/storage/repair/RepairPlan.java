@@ -1,6 +1,5 @@
 package io.sierra.storage.repair;
 
-import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.check.Finding;
 import io.sierra.storage.segment.SegmentId;
 import java.util.List;
@@ -62,14 +61,5 @@ public record RepairPlan(
                 && segments.isEmpty()
                 && backInService.isEmpty()
                 && badIndexes.isEmpty();
-    }
-
-    /**
-     * Returns true if new events may get the stream versions of events that are accepted as lost.
-     */
-    @Internal
-    public boolean mayReuseVersions() {
-        return accepted.stream()
-                .anyMatch(loss -> !loss.areVersionsKnown() || !loss.forgottenVersions().isEmpty());
     }
 }

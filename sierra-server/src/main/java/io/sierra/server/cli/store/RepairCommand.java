@@ -121,7 +121,7 @@ final class RepairCommand extends StoreCommand {
             }
             lines.forEach(out()::println);
             out().flush();
-            if (plan.mayReuseVersions()) {
+            if (!plan.accepted().isEmpty()) {
                 try (Device device = FileDevice.open(directory)) {
                     IdFile.LOSS.create(device);
                 }

@@ -55,7 +55,7 @@ final class CorruptPartitionBackupTest {
         run(0, "repair --accept-loss --yes --dir live");
         call("live", "ETRIM eve KEEP 0", "EAPPEND bob E b4");
 
-        assertThat(backUp(0, later).err()).isEmpty();
+        assertThat(backUp(0, later).err()).contains("all events are copied again").hasLineCount(1);
 
         assertThat(run(0, "backup --verify target").out())
                 .doesNotContain(first.isEmpty() ? "INCOMPLETE" : "DAMAGED");
@@ -92,14 +92,36 @@ final class CorruptPartitionBackupTest {
         CommandLineResult backup = backUp(0, "");
 
         List<String> restored = stateOf(restore(0, ""));
-        if (isSealed && !endsInLoss) { // the backup can keep its copies of the lost events
-            assertThat(restored.toString()).contains("<lost>", "b2", "new");
-        } else {
-            assertThat(backup.err()).contains("all events are copied again");
-            assertThat(restored).isEqualTo(stateOf("live"));
-        }
+
+        assertThat(backup.err()).contains("all events are copied again");
+        assertThat(restored).isEqualTo(stateOf("live"));
         assertThat(stateOf(restore(0, before))).isEqualTo(then);
         assertThat(backUp(0, "").err()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', true", "'', false", "--take-over, true", "--take-over, false"})
+    void erasureAfterAnAcceptedLoss_coversTheCopiesOfLostEvents(String option, boolean losesFirst)
+            throws IOException {
+        call(
+                "live",
+                "EAPPEND ada E " + (losesFirst ? LOST : "secret"),
+                "EAPPEND ada E " + (losesFirst ? "secret" : LOST),
+                "EAPPEND eve E kept",
+                LARGE,
+                LARGE,
+                LARGE);
+        String before = selectorOf(backUp(0, option));
+        corrupt();
+        run(0, "repair --accept-loss --yes --dir live");
+        call("live", "EERASE ada - +", "EAPPEND ada E later");
+        backUp(0, "");
+
+        assertThat(stateOf("live").toString()).contains("later").doesNotContain("secret");
+        assertThat(stateOf(restore(0, ""))).isEqualTo(stateOf("live"));
+        assertThat(stateOf(restore(0, before)).toString())
+                .contains("kept")
+                .doesNotContain("<lost>", "secret");
     }
 
     @ParameterizedTest
@@ -251,8 +273,8 @@ final class CorruptPartitionBackupTest {
     }
 
     private void corrupt() throws IOException {
-        run(0, "reindex --dir live"); // the server may have stopped before it indexed a sealed
-        // segment
+        // The server may have stopped before it indexed a sealed segment.
+        run(0, "reindex --dir live");
         for (Path file : files("live", "data.evts")) {
             Files.writeString(
                     file,

@@ -21,8 +21,8 @@ public enum IdFile {
     HISTORY("history-id"),
 
     /**
-     * Written by a repair if new events may reuse lost stream versions. A network backup that holds
-     * the lost events cannot be continued with such events.
+     * Written by a repair that accepts a loss. A network backup that holds the lost events cannot
+     * be continued, because later tombstones omit them and new events may reuse their versions.
      */
     LOSS("loss-id");
 
