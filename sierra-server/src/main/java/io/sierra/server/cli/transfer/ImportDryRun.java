@@ -65,6 +65,10 @@ final class ImportDryRun {
         boolean hasSnapshots = prescan.hasSnapshotsOf(StreamRef.of(line));
         if (prescan.isStoredUnderOtherId(item)) {
             reimports.onStored(item, bounds.first(), bounds);
+            long position = prescan.positionOf(item);
+            if (hasSnapshots && position >= 0) {
+                predictor.onStored(line, position, bounds);
+            }
         } else if (version == ExistingEventIdProbe.MISSING) {
             reimports.onMissing(item, bounds);
             if (hasSnapshots) {

@@ -22,7 +22,7 @@ final class ImportLineSelector {
     private final ReconnectingClient link;
     private final ImportOptions options;
     private final KeyRule keyRule;
-    private final ImportTombstoneIndex tombstones;
+    private final ImportPrescan prescan;
     private final Consumer<String> warn;
     private final PartitionKeyMapper keyMapper;
     private final ErasureImporter erasureImporter;
@@ -43,14 +43,14 @@ final class ImportLineSelector {
             ReconnectingClient link,
             ImportOptions options,
             KeyRule keyRule,
-            ImportTombstoneIndex tombstones,
+            ImportPrescan prescan,
             Consumer<String> warn) {
         this.link = link;
         this.options = options;
         this.keyRule = keyRule;
-        this.tombstones = tombstones;
+        this.prescan = prescan;
         this.warn = warn;
-        this.erasureImporter = new ErasureImporter(tombstones);
+        this.erasureImporter = new ErasureImporter(prescan.tombstones());
         this.keyMapper = new PartitionKeyMapper(keyRule);
     }
 
@@ -74,7 +74,8 @@ final class ImportLineSelector {
         if (remapped.isDeadline()) {
             return new ImportBatch.Item(file.location(), remapped);
         }
-        EventLine surviving = tombstones.apply(file.location(), remapped);
+        EventLine surviving =
+                prescan.tombstones().apply(file.location(), withReferencedKey(remapped));
         if (surviving == null || surviving.isErased() != remapped.isErased()) {
             deleted++;
         }
@@ -87,6 +88,20 @@ final class ImportLineSelector {
                         /* isAdjusted= */ false,
                         /* fraction= */ 0,
                         /* hasDerivedId= */ read.eventId() == null);
+    }
+
+    /** Makes a default key explicit if erasures or snapshots refer to the stream by that key. */
+    private EventLine withReferencedKey(EventLine line) {
+        StreamRef stream = StreamRef.of(line);
+        if (line.partitionKey() != null
+                || !StreamRef.hasApplicationEvents(line.stream())
+                || prescan.needsVersionsOf(stream)) {
+            return line;
+        }
+        UUID key = stream.keyBy(keyRule).toUuid();
+        return prescan.needsVersionsOf(new StreamRef(line.stream(), key))
+                ? line.with(line.eventId(), key)
+                : line;
     }
 
     interface BatchHandler {

@@ -20,6 +20,9 @@ final class ImportPrescan {
     /** A sparse bit set of the numbers of the lines that are stored under another event id. */
     private final Long2LongHashMap storedLines = new Long2LongHashMap(0);
 
+    /** The versions of these lines in the store, only for streams with snapshots or erasures. */
+    private final Long2LongHashMap positions = new Long2LongHashMap(-1);
+
     void add(EventFile.Location location, EventLine event, PartitionKeyMapper keyMapper) {
         lines = location.lineNumber();
         if (event.streamVersion() >= 0 && !event.isExported()) {
@@ -56,6 +59,23 @@ final class ImportPrescan {
     boolean isStoredUnderOtherId(ImportBatch.Item item) {
         long line = item.location().lineNumber();
         return (storedLines.get(line / Long.SIZE) & 1L << line) != 0;
+    }
+
+    /** Records the version of the stored event that has a line's contents, unless it is -1. */
+    void recordPosition(ImportBatch.Item item, long position) {
+        if (position >= 0 && needsVersionsOf(StreamRef.of(item.event()))) {
+            positions.put(item.location().lineNumber(), position);
+        }
+    }
+
+    /** Returns the recorded version of a line that is stored under another id, or -1. */
+    long positionOf(ImportBatch.Item item) {
+        return isStoredUnderOtherId(item) ? positions.get(item.location().lineNumber()) : -1;
+    }
+
+    /** Returns true if snapshots or erasures in the file refer to versions of the stream. */
+    boolean needsVersionsOf(StreamRef stream) {
+        return hasSnapshotsOf(stream) || tombstones.erasesFrom(stream);
     }
 
     boolean hasSnapshots() {

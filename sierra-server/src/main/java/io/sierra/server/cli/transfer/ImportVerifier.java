@@ -49,7 +49,7 @@ final class ImportVerifier implements ScanMerger.Receiver {
                         (location, event) -> prescan.add(location, event, keys));
         List<ExportScanSpec> scans = ExportScanSpec.ofStore(link); // makes a follower catch up
         try (EventFile file = input.open()) {
-            new ImportLineSelector(link, options, keyRule, prescan.tombstones(), log::warn)
+            new ImportLineSelector(link, options, keyRule, prescan, log::warn)
                     .forEachBatch(file, log, this::compare);
             file.requireNoReadError();
         }

@@ -43,6 +43,9 @@ final class Importer implements AutoCloseable {
     /** The size of the largest payload or metadata that the server is known to accept. */
     private int acceptedBytes = 1 << 10;
 
+    /** True until the user is warned that a pipe cannot be compared with the stored events. */
+    private boolean needsPipeWarning;
+
     private boolean isRejected;
     private long renumbered;
     private long displaced;
@@ -87,7 +90,7 @@ final class Importer implements AutoCloseable {
     }
 
     private ImportLineSelector newSelector(Consumer<String> warn) {
-        return new ImportLineSelector(link, options, keyRule, prescan.tombstones(), warn);
+        return new ImportLineSelector(link, options, keyRule, prescan, warn);
     }
 
     /** Returns true if a batch with these lines and bytes can take another line. */
@@ -110,6 +113,7 @@ final class Importer implements AutoCloseable {
             pipeVersions = new LineConflicts(options, keyRule, 0, 1);
             if (!isEmpty) {
                 input.recordIfVersioned();
+                needsPipeWarning = !input.isRecording();
             }
             return true;
         }
@@ -191,7 +195,7 @@ final class Importer implements AutoCloseable {
                         + 1;
         for (int slice : IntStream.range(0, slices).toArray()) {
             StoreVersionCheck check =
-                    new StoreVersionCheck(link, options, guard, log, evidence, prescan::markStored);
+                    new StoreVersionCheck(link, options, guard, log, evidence, prescan);
             try (EventFile file = input.open()) {
                 newSelector(_ -> {})
                         .forEachBatch(file, log, items -> check.compare(items, slice, slices));
@@ -249,7 +253,8 @@ final class Importer implements AutoCloseable {
             log.warn(
                     displaced,
                     "events received higher versions than in the file, because their streams have"
-                            + " other events in this store");
+                            + " other events in this store. "
+                            + StoreVersionCheck.CORRECTION_HINT);
             log.warn(
                     skipped,
                     "lines were skipped: a later line of their stream is already stored, so they"
@@ -350,6 +355,18 @@ final class Importer implements AutoCloseable {
     private void send(List<ImportBatch.Item> items) throws IOException {
         if (input.isRecording() && guard.followsOtherEvents(items, link)) {
             validatePipe();
+        } else if (needsPipeWarning && guard.followsOtherEvents(items, link)) {
+            needsPipeWarning = false;
+            log.warn(
+                    "the versions in the pipe are not compared with the store, because its first"
+                        + " event has no version or is from a SierraDB export. Lines may be stored"
+                        + " twice or out of order; import a file to prevent that");
+        }
+        for (ImportBatch.Item item : items) {
+            long position = prescan.positionOf(item);
+            if (position >= 0) {
+                mapVersion(item.event(), position);
+            }
         }
         List<ImportBatch.Item> unknown = new ArrayList<>(order.number(items));
         unknown.removeIf(prescan::isStoredUnderOtherId);
@@ -386,6 +403,10 @@ final class Importer implements AutoCloseable {
         renumbered += version + (line.isExported() ? 0 : 1) < line.streamVersion() ? 1 : 0;
         displaced += options.checksVersionOf(line) && version > line.streamVersion() ? 1 : 0;
         guard.onStored(line, version);
+        mapVersion(line, version);
+    }
+
+    private void mapVersion(EventLine line, long version) {
         snapshots.onStored(line, version);
         if (isErasureTarget(line)) {
             selector.erasureImporter().onStored(line, version);

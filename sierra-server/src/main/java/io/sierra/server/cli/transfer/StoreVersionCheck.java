@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 import org.agrona.collections.Long2ObjectHashMap;
 
@@ -29,31 +28,35 @@ final class StoreVersionCheck {
                 + " are appended, but a line without event_id is stored again if the file was"
                 + " renamed or an ignored column has changed";
 
+    static final String CORRECTION_HINT =
+            "Lines that correct an earlier import may be out of order; in that case, import the"
+                    + " whole corrected file into an empty store";
+
     private final ReconnectingClient link;
     private final ImportOptions options;
     private final StreamEndGuard guard;
     private final ImportLog log;
     private final StreamAlignment.Evidence evidence;
-    private final LongConsumer onStoredContents;
+    private final ImportPrescan prescan;
     private final Long2ObjectHashMap<StreamAlignment> streams = new Long2ObjectHashMap<>();
     private boolean hasWarned;
 
     private record Line(ImportBatch.Item item, StreamAlignment stream, RespValue probe) {}
 
-    /** Creates a check that reports the number of each line that is stored under another id. */
+    /** Creates a check that marks in {@code prescan} each line that is stored under another id. */
     StoreVersionCheck(
             ReconnectingClient link,
             ImportOptions options,
             StreamEndGuard guard,
             ImportLog log,
             StreamAlignment.Evidence evidence,
-            LongConsumer onStoredContents) {
+            ImportPrescan prescan) {
         this.link = link;
         this.options = options;
         this.guard = guard;
         this.log = log;
         this.evidence = evidence;
-        this.onStoredContents = onStoredContents;
+        this.prescan = prescan;
     }
 
     /** Returns true if the store is known to have had no event. */
@@ -136,7 +139,7 @@ final class StoreVersionCheck {
             EventLine event = line.item.event();
             if (!line.stream.accepts(event)) {
                 if (line.stream.hasPassed(event) && ImportBatch.isVersionConflict(line.probe)) {
-                    onStoredContents.accept(line.item.location().lineNumber());
+                    prescan.markStored(line.item.location().lineNumber());
                 }
             } else if (line.probe instanceof RespValue.Dictionary stored) {
                 line.stream.onStoredId(line.item, stored.number("stream_version"));
@@ -173,7 +176,7 @@ final class StoreVersionCheck {
                 line.stream.setOldest(events.isEmpty() ? Long.MAX_VALUE : events.firstKey());
             }
             if (line.stream.onUnknownId(line.item, events)) {
-                onStoredContents.accept(line.item.location().lineNumber());
+                prescan.markStored(line.item.location().lineNumber());
             }
             long start = wasRead ? line.stream.searchStart(line.item) : -1;
             if (start >= 0) {
@@ -185,8 +188,11 @@ final class StoreVersionCheck {
         for (int i = 0; i < unplaced.size(); i++) {
             Line line = unplaced.get(i);
             if (line.stream.onSearched(line.item, searches.get(i).matches())) {
-                onStoredContents.accept(line.item.location().lineNumber());
+                prescan.markStored(line.item.location().lineNumber());
             }
+        }
+        for (Line line : unknown) {
+            prescan.recordPosition(line.item, line.stream.positionOf(line.item.event()));
         }
     }
 
@@ -207,7 +213,7 @@ final class StoreVersionCheck {
         for (StreamAlignment stream : streams.values()) {
             StreamAlignment.NewLine line = stream.confirmedLine();
             if (line != null) {
-                onStoredContents.accept(line.number());
+                prescan.markStored(line.number());
             }
         }
         streams.values().stream()
@@ -232,14 +238,15 @@ final class StoreVersionCheck {
                         + " contents and the timestamp of the stream's last event. If these lines"
                         + " are new, add --ignore-versions");
             log.warn(
-                    streams.values().stream().filter(StreamAlignment::mayRepeatLastEvent).count(),
-                    "streams have a line that counts as new, although it resembles the stream's"
-                            + " last event. If the file overlaps an earlier import, such lines are"
+                    streams.values().stream().filter(StreamAlignment::mayRepeatEvent).count(),
+                    "streams have a line that counts as new, although it resembles a stored"
+                            + " event. If the file overlaps an earlier import, such lines are"
                             + " stored twice; export event ids or timestamps to prevent that");
             log.warn(
                     streams.values().stream().filter(StreamAlignment::mayFollowOtherSource).count(),
                     "streams have other events in this store, which may be from another source; the"
-                            + " lines are appended after these events");
+                            + " lines are appended after these events. "
+                            + CORRECTION_HINT);
         }
     }
 }

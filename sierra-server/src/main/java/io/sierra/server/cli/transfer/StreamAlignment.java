@@ -92,7 +92,7 @@ final class StreamAlignment {
     private boolean endsWithForeignEvent;
     private int previewBytes;
     private int lastContentsHash;
-    private boolean repeatsLastEvent;
+    private boolean repeatsEvent;
 
     StreamAlignment(Evidence file, long end) {
         this.file = file;
@@ -184,7 +184,7 @@ final class StreamAlignment {
             advance(item, match, /* byContents= */ true);
             return doubt != Doubt.BASE; // see confirmedLine
         }
-        repeatsLastEvent |=
+        repeatsEvent |=
                 !hasTime
                         && item.hasDerivedId()
                         && hashOf(line.name(), line.payload()) == lastContentsHash;
@@ -209,10 +209,12 @@ final class StreamAlignment {
         if (millis != null) {
             return millis > lastMillis ? -1 : 0;
         }
-        if (own - file.base == end && (end > 1 || file.base == 0)) {
-            return -1;
-        }
-        return own == end ? Math.max(0, end - TAIL_EVENTS) : 0;
+        return own == end || isNextVersion(own) ? Math.max(0, end - TAIL_EVENTS) : 0;
+    }
+
+    /** Returns true if a first line with this version counts as new even if it equals an event. */
+    private boolean isNextVersion(long own) {
+        return own - file.base == end && (end > 1 || file.base == 0);
     }
 
     /**
@@ -221,7 +223,10 @@ final class StreamAlignment {
     boolean onSearched(ImportBatch.Item item, List<Long> equal) {
         long own = item.event().streamVersion();
         if (item.event().timestampMillis() == null) {
-            follow(equal, 1);
+            repeatsEvent |= !equal.isEmpty();
+            if (!isNextVersion(own)) {
+                follow(equal, 1);
+            }
         } else if (equal.size() == 1 && own != end && own != end + 1) {
             doubt = Doubt.SINGLE_MATCH;
             newLines = 0;
@@ -240,6 +245,11 @@ final class StreamAlignment {
             doubt = Doubt.REPETITION;
         }
         followers = doubt == null ? equal.stream().map(last -> last + 1).toList() : List.of();
+    }
+
+    /** Returns the position of the line if it is the last stored line, and otherwise -1. */
+    long positionOf(EventLine line) {
+        return line.streamVersion() == version ? position : -1;
     }
 
     long end() {
@@ -405,8 +415,8 @@ final class StreamAlignment {
      * Returns true if the lines count as new, but would look the same if they overlapped the
      * stream.
      */
-    boolean mayRepeatLastEvent() {
-        return position < 0 && repeatsLastEvent;
+    boolean mayRepeatEvent() {
+        return position < 0 && repeatsEvent;
     }
 
     /** Hashes as much of a payload as was read of the last event. */

@@ -46,9 +46,12 @@ final class VersionMapping {
         if (before == null || before.getValue().last() < old) {
             boolean extendsRun =
                     before != null && before.getValue().equals(new ShiftedRun(old - 1, shift));
+            // Lines that are recognized by their contents are recorded before the rest of a batch.
+            ShiftedRun after = runs.get(old + 1);
+            boolean joinsNext = after != null && after.shift() == shift;
             runs.put(
                     before != null && extendsRun ? before.getKey() : old,
-                    new ShiftedRun(old, shift));
+                    joinsNext ? runs.remove(old + 1) : new ShiftedRun(old, shift));
         }
     }
 

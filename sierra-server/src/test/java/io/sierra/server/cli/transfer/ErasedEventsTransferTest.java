@@ -165,6 +165,28 @@ final class ErasedEventsTransferTest {
         assertThat(ask("ESCAN", STREAM, "1", "1")).contains("Ann4");
     }
 
+    @Test
+    void tombstoneThatEndsAtALostVersion_sparesTheNextEvent() throws IOException {
+        ask("EAPPEND", STREAM, "Named", "PAYLOAD", "Ann0");
+        ask("EAPPEND", STREAM, "Lost");
+        ask("EERASE", STREAM, "0", "1");
+        ask("EAPPEND", STREAM, "Named", "PAYLOAD", "Ann2");
+        Path file = directory.resolve("all.jsonl");
+        run("export", file);
+        Files.write(
+                file,
+                Files.readAllLines(file).stream()
+                        .filter(line -> !line.contains("\"Lost\""))
+                        .toList());
+        assertThat(Files.readAllLines(file)).hasSize(3);
+
+        resetServer();
+        for (int i = 0; i < 2; i++) {
+            run("import", file, "--erase");
+            assertThat(ask("ESCAN", STREAM, "1", "1")).contains("Ann2");
+        }
+    }
+
     /** Versions 0 to 4 had expired before the export; 1, 2, 4 and 5 had been erased. */
     @Test
     void tombstonesOfRenumberedStream_eraseOnlyTheOriginalEvents() throws IOException {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
@@ -405,11 +406,150 @@ final class VersionedImportTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"6a 7b 8c, 7x 8c 9d", "1a 3c 4d, 4d 5e"})
+    @CsvSource({"6a 7b 8c, 7x 8c 9d", "1a 3c 4d, 4d 5e", "3a 4b 5c 6d, 5c", "3a 4b 5c 6d, 4b"})
     void overlapThatLooksLikeNewEvents_getsAWarning(String first, String second)
             throws IOException {
         load(first);
         assertThat(load(second).err()).contains("such lines are stored twice");
+    }
+
+    @Test
+    void nextVersionWithNewContents_getsNoWarning() throws IOException {
+        load("1a 2b");
+
+        assertThat(load("3c").err().lines()).containsExactly("the column flag is not imported");
+        assertThat(stored()).isEqualTo("abc");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1a 2! 3c, 2b, acb", "0a 1! 2c, 1b, acb", "1a 2! 3c 4d, 2b, acdb"})
+    void fileOfOnlyCorrectedLines_isAppendedWithAWarning(String first, String second, String stored)
+            throws IOException {
+        for (Source next : Source.values()) {
+            nextStream();
+            source = next;
+            load(first, "--skip-bad");
+
+            assertThat(load(second).err())
+                    .as(source.name())
+                    .contains("other events", "correct an earlier import");
+            assertThat(stored()).isEqualTo(stored);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"--skip-bad, true", "--ignore-versions, false"})
+    @EnabledOnOs({OS.LINUX, OS.MAC})
+    void pipeThatBeginsWithoutAVersion_warnsThatItIsNotCompared(
+            String option, boolean warns, @TempDir Path store) throws Exception {
+        // A store that has had a trim compares every pipe.
+        try (TransferServerFixture own = new TransferServerFixture(store, false)) {
+            own.importFrom(write("1a 2b"), "--map=payload=data");
+            List<String> rows = new ArrayList<>(Files.readAllLines(write("3c")));
+            rows.add(1, "unversioned,,N,x,,,");
+
+            CommandLineResult run = pipe(own, out -> rows.forEach(out::println), option);
+
+            assertThat(run.out()).contains("2 new");
+            assertThat(run.err().contains("not compared")).as(run.err()).isEqualTo(warns);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0a 1b 2c, 1, ac", "1a 2b 3c, 2, ac", "1a 5b 9c, 5, ac"})
+    void erasure_appliesToLinesThatAreRecognizedByContents(String lines, int version, String stored)
+            throws IOException {
+        load(lines);
+
+        CommandLineResult run =
+                server.importFrom(writeJson(lines, erasure(version, version)), "--erase");
+
+        assertThat(run.out()).as(run.err()).contains("0 new, 3 already there, 0 failed, 1 erased");
+        assertThat(stored()).isEqualTo(stored);
+    }
+
+    @Test
+    void erasure_followsRenumberedLinesWithoutAPartitionKey() throws IOException {
+        server.importFrom(writeJson("0a 2c", erasure(0, 1)), "--erase");
+
+        assertThat(server.payloads(stream())).containsExactly("", "c");
+    }
+
+    @Test
+    void erasure_canBeRepeatedAfterOneLineWasReformatted() throws IOException {
+        Path file = writeJson("1a 2b 3c 4d", erasure(1, 3));
+        server.importFrom(file, "--erase");
+        Files.writeString(file, Files.readString(file).replace("\"b\"", " \"b\""));
+
+        CommandLineResult run = server.importFrom(file, "--erase");
+
+        assertThat(run.out()).as(run.err()).contains("0 new, 4 already there, 0 failed, 3 erased");
+        assertThat(stored()).isEqualTo("d");
+    }
+
+    @Test
+    void snapshot_isAdjustedToLinesThatAreRecognizedByContents() throws IOException {
+        load("1a 2b 3c");
+        String snapshot =
+                ("{'stream':'%s~','name':'Snapshot','partition_key':'%s','payload':'AB',"
+                                + "'metadata':{'event_version':'1','stream_version':'2'}}")
+                        .formatted(stream(), key());
+        Path file = writeJson("1a 2b 3c", snapshot);
+
+        assertThat(server.importFrom(file).err()).contains("nothing was imported", "--renumber");
+        assertThat(server.importFrom(file, "--renumber").exitCode()).isZero();
+        assertThat(server.state(stream())).isEqualTo("ABc");
+    }
+
+    /** If the source counts from 1, the first line is the last trimmed event. */
+    @ParameterizedTest
+    @CsvSource({"2, 2c 3d 4e, 0a 1b 2c 3d 4e, --skip-bad, cd", "0, 4e, 4e, --append-older, ''"})
+    void firstLineThatMayHaveBeenTrimmed_isRejected(
+            int kept,
+            String lines,
+            String accepted,
+            String option,
+            String remaining,
+            @TempDir Path store)
+            throws IOException {
+        try (TransferServerFixture own = new TransferServerFixture(store, false)) {
+            own.importFrom(write("0a 1b 2c 3d"), "--map=payload=data");
+            own.call("ETRIM", stream(), "KEEP", kept);
+
+            assertThat(own.importFrom(write(lines), "--map=payload=data").err())
+                    .contains("nothing was imported");
+            assertThat(own.importFrom(write(accepted), "--map=payload=data", option).out())
+                    .contains("1 new");
+            assertThat(String.join("", own.payloads(stream()))).isEqualTo(remaining + "e");
+        }
+    }
+
+    private String key() {
+        return StreamId.of(stream()).defaultPartitionKey().toString();
+    }
+
+    private String erasure(int first, int last) {
+        return ("{'stream':'$erased','name':'StreamErased','event_id':'%s','payload':{'stream':'%s',"
+                    + "'partition_key':'%s','first_version':%d,'last_version':%d,"
+                    + "'first_sequence':0,'last_sequence':9}}")
+                .formatted(
+                        UUID.nameUUIDFromBytes(stream().getBytes(UTF_8)),
+                        stream(),
+                        key(),
+                        first,
+                        last);
+    }
+
+    private Path writeJson(String lines, String lastRow) throws IOException {
+        List<String> rows = new ArrayList<>();
+        for (String line : lines.split(" ", -1)) {
+            rows.add(
+                    "{'stream':'%s','name':'N','stream_version':%c,'payload':'%s'}"
+                            .formatted(stream(), line.charAt(0), line.substring(1)));
+        }
+        rows.add(lastRow);
+        rows.replaceAll(row -> row.replace('\'', '"'));
+        return Files.write(directory.resolve("events.jsonl"), rows);
     }
 
     private CommandLineResult pipe(String text) throws Exception {
@@ -417,6 +557,12 @@ final class VersionedImportTest {
     }
 
     private CommandLineResult pipe(ThrowingConsumer<PrintWriter> producer, String... options)
+            throws Exception {
+        return pipe(server, producer, options);
+    }
+
+    private CommandLineResult pipe(
+            TransferServerFixture target, ThrowingConsumer<PrintWriter> producer, String... options)
             throws Exception {
         Path pipe = directory.resolve("pipe-" + exports++);
         assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
@@ -430,7 +576,7 @@ final class VersionedImportTest {
         Thread.ofPlatform().daemon().start(writer);
         List<String> arguments = new ArrayList<>(List.of(options));
         arguments.add("--map=payload=data");
-        CommandLineResult run = server.importFrom(pipe, arguments.toArray(String[]::new));
+        CommandLineResult run = target.importFrom(pipe, arguments.toArray(String[]::new));
         writer.get();
         return run;
     }
