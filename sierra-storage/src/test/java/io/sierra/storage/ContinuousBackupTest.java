@@ -23,12 +23,14 @@ import io.sierra.storage.backup.internal.LaterDeletions;
 import io.sierra.storage.backup.internal.UnreadablePartitionException;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -48,6 +50,7 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -55,6 +58,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests continuous backups into a bucket in memory, with a manual clock. */
 @IntegrationTest
@@ -92,6 +96,13 @@ final class ContinuousBackupTest {
     private Duration clockError = Duration.ZERO;
     private Duration serverClockError = Duration.ZERO;
     private long unreadableFrom = Long.MAX_VALUE;
+    private boolean isOffline;
+
+    /** Fails the reads that reach this sequence from an earlier one. */
+    private long failingPageStart = -1;
+
+    /** If set, each query for expired events covers one sequence, and fails at this sequence. */
+    private long failingGap = -1;
 
     @BeforeEach
     void open() throws IOException {
@@ -131,7 +142,7 @@ final class ContinuousBackupTest {
 
         @Override
         public EventBackup.Cut cutAgain() throws IOException {
-            long end = source.end();
+            long end = isOffline ? -2 : source.end();
             if (trimsAfterNextCut) {
                 trimsAfterNextCut = false;
                 source.append(TRIMMED);
@@ -154,11 +165,22 @@ final class ContinuousBackupTest {
                     end,
                     event -> {
                         // The search for tombstones has no end, and does not read other events.
-                        if (event.sequence() >= unreadableFrom && end != Long.MAX_VALUE) {
+                        boolean failsPage =
+                                first < failingPageStart && failingPageStart <= event.sequence();
+                        if ((failsPage || event.sequence() >= unreadableFrom)
+                                && end != Long.MAX_VALUE) {
                             throw new UnreadablePartitionException("injected");
                         }
                         receiver.receive(event);
                     });
+        }
+
+        @Override
+        public ExpiredRange gone(int partitionId, long first, long end) throws IOException {
+            if (first == failingGap) {
+                throw new UnreadablePartitionException("injected");
+            }
+            return super.gone(partitionId, first, failingGap < 0 ? end : first + 1);
         }
 
         /** Adds a recovery point, and returns a time that selects the point. */
@@ -744,6 +766,136 @@ final class ContinuousBackupTest {
         assertThat(follower.backup.maintain(Runnable::run, listener)).isTrue();
         assertThat(bucket.contents).doesNotContainKey(oldest);
         assertThat(stateAt(follower.run())).isEqualTo(store.state());
+    }
+
+    /** Writes three bases, of which two expire just before the last delta. */
+    private List<String> writeExpiredBases() throws IOException {
+        foldBytes = OptionalLong.of(1);
+        for (int i = 0; i < 3; i++) {
+            store.fill(1);
+            new Follower().run();
+        }
+        foldBytes = OptionalLong.empty();
+        pass(RETENTION.plusDays(1));
+        store.fill(1);
+        Follower follower = new Follower();
+        follower.backup.advance(STORE, new UUID(0, 1), follower, listener);
+        return bucket.keys("manifests");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"write, true", "write, false", "write segments, true", "write segments, false"})
+    void fullTargetThatNeedsANewBase_isPrunedUpToAnIntactBase(String rejected, boolean takesOver)
+            throws IOException {
+        List<String> bases = writeExpiredBases();
+        if (!takesOver) {
+            try (BackupTarget target = location.open()) {
+                bucket.delete(target.manifest(Optional.empty()).segments().getLast().file());
+            }
+        }
+        bucket.interceptor =
+                request -> {
+                    if (request.startsWith(rejected)
+                            && bucket.contents.containsKey(bases.getFirst())) {
+                        throw new IOException("storage cap exceeded");
+                    }
+                };
+        try (DeletionFixture other = new DeletionFixture(new MemoryDevice())) {
+            other.fill(1);
+            Follower follower = new Follower(takesOver ? other : store, takesOver);
+
+            assertThatThrownBy(follower::run).hasMessageContaining("cap exceeded");
+            assertThat(follower.backup.maintain(Runnable::run, listener)).isTrue();
+
+            assertThat(bucket.keys("manifests")).isEqualTo(bases.subList(takesOver ? 2 : 1, 3));
+            assertThat(stateAt(follower.run())).isEqualTo(follower.source.state());
+            assertThat(verify()).isEmpty();
+        }
+    }
+
+    @Test
+    void unreadableDeltaInADirectory_failsOnlyLaterRestores() throws IOException {
+        location = TargetLocation.ofDirectory(staging);
+        Instant reached =
+                restoreInto(new MemoryDevice(), new Follower().run(), LaterDeletions.NONE);
+        State before = store.state();
+        store.append(KEPT);
+        new Follower().run();
+        Path delta;
+        try (Stream<Path> files = Files.list(staging.resolve("log"))) {
+            delta = files.sorted().toList().getLast();
+        }
+        store.erase(KEPT, 0);
+        new Follower().run();
+        Files.delete(delta);
+        Files.createDirectories(delta.resolve("child")); // reading a directory is an I/O error
+
+        assertThat(stateAt(reached)).isEqualTo(withErasuresOf(store, before));
+        assertThat(warnings).singleElement().asString().contains(delta + " is unreadable");
+        assertThatThrownBy(() -> stateAt(now))
+                .hasMessageContainingAll(delta + " is unreadable", "--to-time " + reached);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, Long.MAX_VALUE})
+    void takeoverAfterATrimOfAllDifferences_erasesOnlySharedEvents(long fold) throws IOException {
+        MemoryDevice device = new MemoryDevice();
+        restoreInto(device, new Follower().run(), LaterDeletions.ALL);
+        store.append(KEPT);
+        Instant abandoned = new Follower().run();
+        foldBytes = OptionalLong.of(fold);
+        try (DeletionFixture restored = new DeletionFixture(device)) {
+            restored.append("other");
+            restored.trimAll("other");
+            Follower successor = new Follower(restored, /* takesOver= */ true);
+            successor.run();
+            restored.append(KEPT);
+            restored.erase(KEPT, 0, Long.MAX_VALUE);
+            successor.run();
+
+            assertThat(stateAt(abandoned)).isEqualTo(withErasuresOf(restored, store.state()));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void newBaseOfAnOfflinePartition_hasTheErasuresOfEarlierDeltas(boolean lagged)
+            throws IOException {
+        new Follower().run();
+        State before = store.state();
+        store.append(KEPT);
+        new Follower().run();
+        String lost = bucket.keys("log").getLast();
+        unreadableFrom = lagged ? store.end() : Long.MAX_VALUE;
+        store.erase(KEPT, 0);
+        new Follower().run();
+        bucket.delete(lost);
+        isOffline = true;
+
+        assertThat(stateAt(new Follower().run())).isEqualTo(withErasuresOf(store, before));
+
+        isOffline = false;
+        unreadableFrom = Long.MAX_VALUE;
+        assertThat(stateAt(new Follower().run())).isEqualTo(store.state());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, false", "3, false", "5, false", "1, true", "3, true"})
+    void failureInsideAPartlyTrimmedTransaction_storesNoneOfIt(int offset, boolean failsGap)
+            throws IOException {
+        new Follower().run();
+        store.append(KEPT);
+        State before = store.state();
+        failingPageStart = failsGap ? -1 : store.end() + offset;
+        failingGap = failsGap ? store.end() + offset : -1;
+        store.append(KEPT, "other", KEPT, "other", KEPT, KEPT);
+        store.trimAll("other");
+
+        assertThat(stateAt(new Follower().run())).isEqualTo(before);
+
+        failingPageStart = -1;
+        failingGap = -1;
+        assertThat(stateAt(new Follower().run())).isEqualTo(store.state());
     }
 
     @Test

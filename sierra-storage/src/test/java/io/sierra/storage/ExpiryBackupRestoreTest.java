@@ -702,6 +702,31 @@ final class ExpiryBackupRestoreTest {
         }
     }
 
+    @Test
+    void erasureThatEndsInALostEvent_isCompacted() throws IOException {
+        try (DeletionFixture store = new DeletionFixture(disk)) {
+            store.append("secret");
+            store.append("secret");
+            store.fill(8);
+        }
+        FrameScanner.Frame second =
+                framesOfFirstSegment(disk).stream()
+                        .filter(frame -> frame.kind() == FrameKind.EVENTS)
+                        .toList()
+                        .get(1);
+        MemoryDevice device = damaged(disk, second);
+        assertThat(repair(device, /* isFromBackup= */ false).accepted()).hasSize(1);
+
+        try (DeletionFixture store = new DeletionFixture(device)) {
+            assertThat(store.head("secret")).isOne();
+            store.erase("secret", 0, Long.MAX_VALUE);
+            store.compactAll();
+        }
+
+        assertThat(DiskContentSearcher.count(device, TestStore.dataFile(0), "of secret")).isZero();
+        BackupSimulator.assertVerifies(device);
+    }
+
     private static void backUpEventsToNewTarget(DeletionFixture source) throws IOException {
         new ExpiryBackupRestoreTest().backUpEvents(source, source.end());
     }

@@ -572,7 +572,7 @@ public final class BackupTarget implements AutoCloseable {
     }
 
     /** Returns the index of the newest complete backup whose files are intact. */
-    private OptionalInt newestVerified(List<BackupManifest> manifests) throws IOException {
+    OptionalInt newestVerified(List<BackupManifest> manifests) throws IOException {
         ReusableCopies intact = new ReusableCopies(this, BackupListener.NONE);
         for (int i = manifests.size() - 1; i >= 0; i--) {
             BackupManifest backup = manifests.get(i);

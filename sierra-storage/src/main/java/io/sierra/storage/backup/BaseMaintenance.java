@@ -67,11 +67,37 @@ final class BaseMaintenance {
     private boolean pruneFull(DeltaHeader last) throws IOException {
         try (BackupTarget target = location.view()) {
             List<String> ids = expired(target, Math.min(clock.millis(), log.storedMillis(last)));
-            target.removeWithoutLock(ids);
-            ids.forEach(id -> report.accept("removed backup " + id));
-            log.deleteBefore(firstNeededDelta(target));
+            removeWithoutLock(target, ids);
             return !ids.isEmpty();
         }
+    }
+
+    /** Prunes a full target that may be damaged, and so keeps the newest intact backup too. */
+    void pruneForNewBase() throws IOException {
+        try (BackupTarget target = location.view()) {
+            Optional<DeltaHeader> last =
+                    target.baseIds().isEmpty()
+                            ? Optional.empty()
+                            : log.newestAfter(firstNeededDelta(target) - 1, _ -> true);
+            if (last.isEmpty()) {
+                return;
+            }
+            long now = Math.min(clock.millis(), log.storedMillis(last.get()));
+            boolean lags = !new RecoveryPoints(target).laggingInNewest().isEmpty();
+            List<String> ids = new ArrayList<>(expired(target, now, lags));
+            if (!ids.isEmpty()) {
+                List<BackupManifest> backups = target.contents().readable();
+                target.newestVerified(backups)
+                        .ifPresent(i -> ids.removeIf(id -> id.compareTo(backups.get(i).id()) >= 0));
+            }
+            removeWithoutLock(target, ids);
+        }
+    }
+
+    private void removeWithoutLock(BackupTarget target, List<String> ids) throws IOException {
+        target.removeWithoutLock(ids);
+        ids.forEach(id -> report.accept("removed backup " + id));
+        log.deleteBefore(firstNeededDelta(target));
     }
 
     private void checkFoldAndPrune(DeltaHeader checkpoint, DeltaHeader last) throws IOException {
@@ -172,6 +198,11 @@ final class BaseMaintenance {
      * Returns the backups before the one that a restore to the oldest retained time starts from.
      */
     private List<String> expired(BackupTarget target, long nowMillis) throws IOException {
+        return expired(target, nowMillis, isLagging);
+    }
+
+    private List<String> expired(BackupTarget target, long nowMillis, boolean lags)
+            throws IOException {
         long oldest = options.retention().map(period -> nowMillis - period.toMillis()).orElse(0L);
         String newestBase = target.baseIds().getLast();
         List<String> old =
@@ -182,7 +213,7 @@ final class BaseMaintenance {
         int count = 0;
         // A base that was read from the server may lack older events of a lagging partition.
         while (count + 1 < old.size()
-                && (!isLagging || new RecoveryPoints(target).isFolded(old.get(count + 1)))) {
+                && (!lags || new RecoveryPoints(target).isFolded(old.get(count + 1)))) {
             count++;
         }
         return old.subList(0, count);

@@ -73,6 +73,9 @@ final class ChainStarter {
                             rereads,
                             Objects.requireNonNull(copier.cutAgain()),
                             writer);
+            if (previous != null && reusesFiles && !rereads && !copier.lagging().isEmpty()) {
+                copier.keepErasuresAfter(previous, writer);
+            }
             checkpoint.addCheckpoint(store.partitionCount());
             DeltaHeader start =
                     checkpoint.commit(

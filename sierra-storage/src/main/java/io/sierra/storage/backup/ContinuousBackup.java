@@ -317,6 +317,15 @@ public final class ContinuousBackup {
             maintenance.commit(locked, base);
             locked.markLoss(loss, base.manifest().id());
             rereads = false;
+        } catch (IOException e) {
+            if (BackupTarget.meansFull(e.getMessage())) {
+                try {
+                    maintenance.pruneForNewBase(); // maintain() needs a chain
+                } catch (IOException failure) {
+                    listener.warning("cannot prune the backups: " + failure.getMessage());
+                }
+            }
+            throw e;
         }
     }
 

@@ -1,8 +1,10 @@
 package io.sierra.storage.backup;
 
+import io.sierra.storage.backup.internal.DirectoryObjectStore;
 import io.sierra.storage.backup.internal.ObjectStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.util.HexFormat;
 import java.util.List;
@@ -35,10 +37,24 @@ final class DeltaLog {
     record Summary(long bytes, long hash) {}
 
     private final ObjectStore objects;
+    private final boolean isReadErrorDamage;
     private boolean isExclusionTested;
 
     DeltaLog(ObjectStore objects) {
+        this(objects, /* isReadErrorDamage= */ false);
+    }
+
+    private DeltaLog(ObjectStore objects, boolean isReadErrorDamage) {
         this.objects = objects;
+        this.isReadErrorDamage = isReadErrorDamage;
+    }
+
+    /**
+     * Returns a log that treats an unreadable file as corrupt. A writer must not, because it could
+     * overlook a fence. In a bucket, a failed read is an outage.
+     */
+    static DeltaLog forReading(ObjectStore objects) {
+        return new DeltaLog(objects, objects instanceof DirectoryObjectStore);
     }
 
     private static String key(long number) {
@@ -156,6 +172,13 @@ final class DeltaLog {
             return ObjectChecksum.verified(key, objects.read(key), objects.describe(key));
         } catch (NoSuchFileException _) {
             throw new DamagedTargetException(objects.describe(key) + " is missing");
+        } catch (DamagedTargetException | AccessDeniedException e) {
+            throw e;
+        } catch (IOException e) {
+            throw isReadErrorDamage
+                    ? new DamagedTargetException(
+                            objects.describe(key) + " is unreadable: " + e.getMessage())
+                    : e;
         }
     }
 

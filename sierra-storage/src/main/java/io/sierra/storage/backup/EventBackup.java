@@ -120,10 +120,7 @@ public final class EventBackup {
             return null;
         }
 
-        /**
-         * Identifies the last accepted loss whose stream versions may be reused, as of the last
-         * cut.
-         */
+        /** Identifies the last accepted loss, as of the last cut. */
         @Internal
         default Optional<UUID> lossId() {
             return Optional.empty();
@@ -406,6 +403,30 @@ public final class EventBackup {
         }
     }
 
+    /** Applies to the lagging partitions the erasures in the deltas after a reused base. */
+    void keepErasuresAfter(BackupManifest base, BackupWriter writer) throws IOException {
+        BackupSink erasures =
+                new BackupSink() {
+                    @Override
+                    public void add(int id, List<Event> transaction, long[] nanos)
+                            throws IOException {
+                        recordTombstone(id, transaction.getFirst());
+                    }
+
+                    @Override
+                    public void recordTombstone(int id, Event event) throws IOException {
+                        if (lagging.containsKey(id)
+                                && Erasure.isOrder(id, event.partitionKey(), event.event())
+                                && !Erasure.isOrderToExpire(event.event())) {
+                            requiredFeatures.add(Features.ERASURES);
+                            writer.recordTombstone(id, event);
+                        }
+                    }
+                };
+        // The erasures of corrupt deltas follow when the partition catches up.
+        new RecoveryPoints(target).scanUnfolded(base.id(), List.of(), erasures, _ -> {});
+    }
+
     /** Extends each incomplete partition past the snapshot, until no tombstone affects it. */
     private Cut catchUp(Cut cut, List<OvertakenPartition> overtaken, BackupSink.Appender sink)
             throws IOException {
@@ -500,15 +521,7 @@ public final class EventBackup {
         } catch (UnreadablePartitionException _) {
             // The events before the unexplained gap remain.
         }
-        if (!assembler.currentTransaction.isEmpty()) {
-            // The events of a transaction share a frame, so they become unreadable together.
-            long last = assembler.currentTransaction.getLast().sequence();
-            if (isReadable(assembler.partitionId, last)
-                    && !isReadable(assembler.partitionId, last + 1)
-                    && isReadable(assembler.partitionId, last)) {
-                assembler.flush();
-            }
-        }
+        assembler.flush();
         if (!assembler.gaps.isEmpty()) {
             try { // otherwise a stream would have a hole between its older and newer events
                 var _ =
@@ -518,16 +531,6 @@ public final class EventBackup {
                 // The tombstones follow when the partition catches up.
             }
         }
-    }
-
-    private boolean isReadable(int partitionId, long sequence) throws IOException {
-        List<Event> found = new ArrayList<>();
-        try {
-            source.read(partitionId, sequence, sequence + 1, found::add);
-        } catch (UnreadablePartitionException _) {
-            return false;
-        }
-        return !found.isEmpty();
     }
 
     private Optional<OvertakenPartition> read(

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Forwards a partition's events to a listener and reports the expired and lost ranges between them.
  * Events are buffered so that one query covers all their gaps. The query must follow the read,
- * because more events may expire at any time.
+ * because more events may expire at any time. A transaction is forwarded whole or not at all.
  */
 final class ExpiredRangeFiller implements EventBackup.Receiver {
     private static final int MAX_BUFFERED_EVENTS = 1_000;
@@ -29,11 +29,18 @@ final class ExpiredRangeFiller implements EventBackup.Receiver {
         void onLost(long endSequence, List<LostEntries.Versions> versions) throws IOException;
     }
 
+    private interface ListenerCall {
+        void run() throws IOException;
+    }
+
     private final EventBackup.Source source;
     private final int partitionId;
     private final Listener listener;
     private final List<EventBackup.Event> buffered = new ArrayList<>();
     private long bufferedBytes;
+
+    /** The events and inner gaps of a transaction, until all its gaps are explained. */
+    private final List<ListenerCall> held = new ArrayList<>();
 
     /** The first sequence that was not forwarded yet. */
     private long next;
@@ -53,32 +60,74 @@ final class ExpiredRangeFiller implements EventBackup.Receiver {
 
     @Override
     public void receive(EventBackup.Event event) throws IOException {
+        if ((buffered.size() >= MAX_BUFFERED_EVENTS || bufferedBytes > MAX_BUFFERED_BYTES)
+                && !shareTransaction(buffered.getLast(), event)) {
+            flushUpTo(buffered.getLast().sequence() + 1);
+        }
         buffered.add(event);
         bufferedBytes += (long) event.event().payload().length + event.event().metadata().length;
-        if (buffered.size() == MAX_BUFFERED_EVENTS || bufferedBytes > MAX_BUFFERED_BYTES) {
-            flushUpTo(event.sequence() + 1);
-        }
+    }
+
+    private static boolean shareTransaction(EventBackup.Event a, EventBackup.Event b) {
+        return a.transactionId().equals(b.transactionId());
     }
 
     /** Forwards all buffered events and gaps before {@code end}, up to which events were read. */
     void flushUpTo(long end) throws IOException {
         lastRange = null;
-        for (EventBackup.Event event : buffered) {
+        for (int i = 0; i < buffered.size(); i++) {
+            EventBackup.Event event = buffered.get(i);
             forwardGap(event.sequence(), end);
             if (event.sequence() != next) {
                 throw missing(next);
             }
-            listener.onEvent(event);
+            held.add(() -> listener.onEvent(event));
             next++;
+            if (i + 1 == buffered.size() || !shareTransaction(event, buffered.get(i + 1))) {
+                for (ListenerCall call : held) {
+                    call.run();
+                }
+                held.clear();
+            }
         }
         forwardGap(end, end);
         buffered.clear();
         bufferedBytes = 0;
     }
 
-    /** Forwards the buffered events after a failed read. */
+    /** Forwards the complete transactions after a failed read. */
     void flushReceived() throws IOException {
+        if (!buffered.isEmpty()) {
+            EventBackup.Event last = buffered.getLast();
+            // The events of a transaction share a frame, so they become unreadable together.
+            if (probe(last.sequence()) <= 0
+                    || probe(last.sequence() + 1) >= 0
+                    || probe(last.sequence()) <= 0) {
+                while (!buffered.isEmpty() && shareTransaction(buffered.getLast(), last)) {
+                    buffered.removeLast();
+                }
+            }
+        }
         flushUpTo(buffered.isEmpty() ? next : buffered.getLast().sequence() + 1);
+    }
+
+    /** Returns 1 if an event can be read, 0 if it has expired, and -1 if the read fails. */
+    private int probe(long sequence) throws IOException {
+        List<EventBackup.Event> found = new ArrayList<>();
+        try {
+            source.read(partitionId, sequence, sequence + 1, found::add);
+        } catch (UnreadablePartitionException _) {
+            return -1;
+        }
+        return found.size();
+    }
+
+    private void forward(ListenerCall gap) throws IOException {
+        if (held.isEmpty()) {
+            gap.run();
+        } else {
+            held.add(gap);
+        }
     }
 
     private void forwardGap(long gapEnd, long readEnd) throws IOException {
@@ -97,7 +146,8 @@ final class ExpiredRangeFiller implements EventBackup.Receiver {
                 forwardLoss(gapEnd);
             } else {
                 long end = Math.min(gapEnd, lost == ExpiredRange.NONE ? range.endSequence() : lost);
-                listener.onGone(end, versionsBefore(end, range.lastVersions()));
+                List<LostEntries.Versions> versions = versionsBefore(end, range.lastVersions());
+                forward(() -> listener.onGone(end, versions));
                 next = end;
             }
         }
@@ -112,7 +162,7 @@ final class ExpiredRangeFiller implements EventBackup.Receiver {
             throw new LostEventsInBackupException();
         }
         long end = Math.min(gapEnd, loss.endSequence());
-        listener.onLost(end, loss.versions());
+        forward(() -> listener.onLost(end, loss.versions()));
         next = end;
         lastRange = null; // a range names only its first loss
     }

@@ -73,6 +73,9 @@ final class LaterTombstoneScanner {
     /** True if {@link #chainStart} is of another history, and corruption may hide a difference. */
     private boolean isTakeoverCorrupt;
 
+    /** True if {@link #chainStart} is of another history, and a trim may hide a difference. */
+    private boolean isTakeoverTrimmed;
+
     private record EventPosition(int partitionId, long sequence) {}
 
     private record LocatedFingerprint(
@@ -158,6 +161,10 @@ final class LaterTombstoneScanner {
             chainStart = later;
             shared = null;
             isTakeoverCorrupt = !problems.isEmpty() && !points.haveSameHistory(manifest, later);
+            isTakeoverTrimmed =
+                    !isTakeoverCorrupt
+                            && points.isTakeoverBetween(manifest, later)
+                            && !reachesAllLastEvents(theirs);
         }
         if (isFolded && !problems.isEmpty()) {
             problems.clear();
@@ -169,6 +176,7 @@ final class LaterTombstoneScanner {
         BackupManifest start = Objects.requireNonNullElse(chainStart, later);
         if (theirs.records.isEmpty()
                 || ((!isTakeoverCorrupt || reachesAllLastEvents(theirs))
+                        && !isTakeoverTrimmed
                         && continuesRestoredBackup(start)
                         && continuesRestoredBackup(later))) {
             spool.accept(theirs.records);

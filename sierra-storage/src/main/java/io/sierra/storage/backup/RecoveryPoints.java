@@ -23,7 +23,7 @@ public final class RecoveryPoints {
 
     public RecoveryPoints(BackupTarget target) {
         this.target = target;
-        this.log = new DeltaLog(target.objects());
+        this.log = DeltaLog.forReading(target.objects());
     }
 
     /**
@@ -172,6 +172,11 @@ public final class RecoveryPoints {
         return entryOf(a.id())
                 .map(DeltaHeader::history)
                 .equals(entryOf(b.id()).map(DeltaHeader::history));
+    }
+
+    /** Returns true if the log shows that different stores wrote the backups. */
+    boolean isTakeoverBetween(BackupManifest a, BackupManifest b) throws IOException {
+        return entryOf(a.id()).isPresent() && entryOf(b.id()).isPresent() && !haveSameHistory(a, b);
     }
 
     /** Reads all deltas, and returns the first problem after each base. */

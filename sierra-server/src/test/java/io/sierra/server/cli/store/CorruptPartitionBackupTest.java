@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -188,6 +189,35 @@ final class CorruptPartitionBackupTest {
         assertThat(run(1, "restore target --dir older " + before).out())
                 .contains("restored backup");
         assertThat(run(1, "backup --verify target").out()).contains("INCOMPLETE");
+    }
+
+    @Test
+    void lostListOfLaggingPartitions_doesNotMakeABackupCountAsComplete() throws IOException {
+        call("live", "EAPPEND bob E b0");
+        backUp(0, "");
+        call("live", "EAPPEND ada E " + LOST, LARGE, LARGE, LARGE);
+        corrupt();
+        backUp(1, "");
+        List<Path> manifests = files("target/manifests", ".json");
+        Files.delete(files("target", ".lagging").getLast());
+        run(0, "repair --accept-loss --yes --dir live");
+
+        backUp(0, "--keep=2");
+
+        assertThat(files("target/manifests", ".json")).containsAll(manifests);
+    }
+
+    @Test
+    void retriedErasureOfLostEvents_hasTheSameReply_andKeepsLaterEvents() throws IOException {
+        call("live", "EAPPEND ada E secret", "EAPPEND ada E " + LOST, LARGE, LARGE, LARGE);
+        corrupt();
+        run(0, "repair --accept-loss --yes --dir live");
+        String erase = "EERASE ada - + EVENT_ID 019b76da-a800-7288-8852-84f620d6a076";
+
+        List<String> replies = call("live", erase, "EAPPEND ada E later", erase);
+
+        assertThat(replies.getLast()).contains("last_version").isEqualTo(replies.getFirst());
+        assertThat(stateOf("live").toString()).contains("later").doesNotContain("secret");
     }
 
     /** 0.5.0 reads manifests up to version 5, and entries with an upper-case kind. */
