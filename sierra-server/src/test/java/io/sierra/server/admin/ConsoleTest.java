@@ -209,9 +209,20 @@ final class ConsoleTest {
 
         browser.await(".event h2", "Found");
         browser.evaluate("navigator.clipboard.writeText = async text => { window.copied = text; }");
-        browser.click(".event header button + button");
-        browser.await(".event header button + button", "Copied");
+        assertThat(labelAfterClick(".event header button + button")).isEqualTo("Copied");
         assertThat(browser.evaluate("copied")).matches("redis-cli -p \\d+ EGET " + id);
+    }
+
+    /** Observes the button, because polling can miss a label that is shown only briefly. */
+    private String labelAfterClick(String selector) {
+        browser.evaluate(
+                """
+                window.label = new Promise(resolve => addEventListener('click', ({target}) =>
+                    new MutationObserver(() => resolve(target.textContent))
+                        .observe(target, {childList: true}), {capture: true, once: true})); 0
+                """);
+        browser.click(selector);
+        return browser.evaluate("label");
     }
 
     @Test
@@ -220,8 +231,7 @@ final class ConsoleTest {
         browser.await(".events .said", "updating live");
 
         browser.evaluate("navigator.clipboard.writeText = async text => { window.copied = text; }");
-        browser.click(".events .buttons button:last-child");
-        browser.await(".events .buttons", "Copied");
+        assertThat(labelAfterClick(".events .buttons button:last-child")).isEqualTo("Copied");
 
         assertThat(browser.evaluate("copied"))
                 .endsWith(
@@ -246,8 +256,7 @@ final class ConsoleTest {
                 .containsSubsequence("here it is", "before")
                 .doesNotContain("Unwanted");
         browser.evaluate("navigator.clipboard.writeText = async text => { window.copied = text; }");
-        browser.click(".events .buttons button:last-child");
-        browser.await(".events .buttons", "Copied");
+        assertThat(labelAfterClick(".events .buttons button:last-child")).isEqualTo("Copied");
         assertThat(browser.evaluate("copied"))
                 .endsWith(
                         " PSUBSCRIBE 'sierra:stream:live-*?from=0'"
@@ -348,8 +357,7 @@ final class ConsoleTest {
 
         browser.evaluate("Object.defineProperty(navigator, 'clipboard', {value: undefined})");
         browser.evaluate("document.execCommand = () => false");
-        browser.click(command);
-        browser.await(command, "Copy failed");
+        assertThat(labelAfterClick(command)).isEqualTo("Copy failed");
     }
 
     @Test

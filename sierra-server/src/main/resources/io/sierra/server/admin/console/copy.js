@@ -1,4 +1,4 @@
-import {element} from './dom.js';
+import {calmly, element} from './dom.js';
 
 const SHOWN_MILLIS = 1500;
 
@@ -11,6 +11,9 @@ const PLAIN = /^(?!=)[\w./:@%+,=-]+$/;
  * @param text a function that makes it, or promises it
  */
 export function copyButton(name, text, attributes = {}) {
+    const restoreName = calmly((button) => {
+        button.textContent = name;
+    }, SHOWN_MILLIS);
     return element('button', {type: 'button', ...attributes, click: async ({currentTarget: button}) => {
         try {
             await copy(text());
@@ -18,9 +21,7 @@ export function copyButton(name, text, attributes = {}) {
         } catch {
             button.textContent = 'Copy failed';
         }
-        setTimeout(() => {
-            button.textContent = name;
-        }, SHOWN_MILLIS);
+        restoreName(button);
     }}, name);
 }
 
