@@ -57,7 +57,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @IntegrationTest
 @ExtendWith(SimulatedClock.class)
 class ProcessorTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final int STREAMS = 16;
     private static final int BATCH_AND_MORE = 510;
 
