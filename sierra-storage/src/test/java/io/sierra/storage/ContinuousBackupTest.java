@@ -859,6 +859,31 @@ final class ContinuousBackupTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    void takeoverByAContinuation_appliesItsDeletionsToEarlierPoints(boolean endsInDelta)
+            throws IOException {
+        Instant point = new Follower().run();
+        if (endsInDelta) {
+            store.append(KEPT);
+            point = new Follower().run();
+        }
+        MemoryDevice device = new MemoryDevice();
+        restoreInto(device, point, LaterDeletions.ALL);
+        try (DeletionFixture restored = new DeletionFixture(device)) {
+            Follower successor = new Follower(restored, /* takesOver= */ true);
+            successor.run();
+            restored.trimAll(KEPT);
+            successor.run();
+
+            MemoryDevice again = new MemoryDevice();
+            restoreInto(again, point, LaterDeletions.ALL);
+            try (DeletionFixture earlier = new DeletionFixture(again)) {
+                assertThat(earlier.end()).as("with the tombstone").isEqualTo(store.end() + 1);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     void newBaseOfAnOfflinePartition_hasTheErasuresOfEarlierDeltas(boolean lagged)
             throws IOException {
         new Follower().run();
