@@ -8,6 +8,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.StoreOptions;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EraseOrder;
@@ -15,11 +16,17 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
+import io.sierra.testing.SystemTest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,6 +40,7 @@ final class FullDiskClusterTest {
     private static final StreamId LOG = StreamId.of("客户-log");
 
     @TempDir Path directory;
+    private final AtomicLong skippedMillis = new AtomicLong();
 
     private static AppendResult append(LocalNode node, StreamId stream) throws Exception {
         byte[] payload = new byte[50_000];
@@ -56,17 +64,8 @@ final class FullDiskClusterTest {
     void streamDeletion_onFullDisks_letsAllNodesResumeAppends(int largerMebibytes)
             throws Exception {
         try (TestCluster cluster = new TestCluster(directory, NODES)) {
-            cluster.store = cluster.store.withPartitioning(1, 1).withSegmentSizeBytes(2 * MIB);
-            List<MemoryDevice> disks = Stream.generate(MemoryDevice::new).limit(NODES).toList();
-            for (int i = 0; i < NODES; i++) {
-                cluster.start(i, disks.get(i));
-            }
+            List<MemoryDevice> disks = start(cluster);
             LocalNode node = cluster.node(0);
-            TestCluster.await(
-                    "all nodes vote",
-                    () ->
-                            Objects.requireNonNull(node.clusterStatus()).partitions().stream()
-                                    .allMatch(partition -> partition.voters().size() == NODES));
             for (int i = 0; i < NODES; i++) {
                 disks.get(i).setUsableBytes(RESERVE + (6 + (i < 2 ? largerMebibytes : 0)) * MIB);
             }
@@ -75,25 +74,9 @@ final class FullDiskClusterTest {
                 result = append(node, LOG);
             }
 
-            assertThat(node.awaitLatestEnd(0)).isNull();
-            EraseOrder tombstone =
-                    Objects.requireNonNull(
-                            ExpiryOrders.trimAll(
-                                    node.reader(),
-                                    0,
-                                    LOG,
-                                    LOG.defaultPartitionKey(),
-                                    node.reader().watermark(0),
-                                    null,
-                                    null));
-            assertThat(TestCluster.append(node, tombstone.partitionKey(), tombstone.event()))
-                    .isInstanceOf(AppendResult.Appended.class);
+            deleteLog(node);
 
-            TestCluster.await(
-                    "every node has caught up and compacted",
-                    () ->
-                            node.erasures(null).stream()
-                                    .allMatch(one -> EraseStatus.NOTHING.equals(one.status())));
+            awaitCompaction(node, disks);
             while (!(append(node, StreamId.of("order-1")) instanceof AppendResult.Appended)) {
                 PollingSupport.pause(); // until the nodes learn that space was freed
             }
@@ -103,5 +86,82 @@ final class FullDiskClusterTest {
                         .isEqualTo(-1);
             }
         }
+    }
+
+    /** The leader has space, so its log still has the deleted events. */
+    @Test
+    @SystemTest
+    void streamDeletion_letsASingleFullReplicaCatchUp() throws Exception {
+        try (TestCluster cluster = new TestCluster(directory, NODES)) {
+            List<MemoryDevice> disks = start(cluster);
+            disks.get(2).setUsableBytes(RESERVE + 6 * MIB);
+            LocalNode node = cluster.node(0);
+            while (node.reader().watermark(0) < 400) {
+                append(node, LOG);
+            }
+
+            deleteLog(node);
+
+            assertThat(node.awaitLatestEnd(0)).isNull();
+            long end = node.reader().watermark(0);
+            EventReader replica = cluster.node(2).reader();
+            TestCluster.await(
+                    "node 2 has caught up", () -> replica.isNear(0) && replica.watermark(0) == end);
+            awaitCompaction(node, disks);
+        }
+    }
+
+    private void awaitCompaction(LocalNode node, List<MemoryDevice> disks) throws Exception {
+        TestCluster.await(
+                "every full disk is compacted without the usual delay",
+                () -> disks.stream().allMatch(FullDiskClusterTest::hasSpace));
+        // A replica may free its space before the tombstone arrives, which then waits as usual.
+        TestCluster.await(
+                "every node has caught up and compacted",
+                () -> {
+                    skippedMillis.addAndGet(StoreOptions.DEFAULT_ERASE_DELAY_MILLIS);
+                    return node.erasures(null).stream()
+                            .allMatch(one -> EraseStatus.NOTHING.equals(one.status()));
+                });
+    }
+
+    private static boolean hasSpace(MemoryDevice disk) {
+        try {
+            return disk.usableBytes() > RESERVE + 2 * MIB;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private List<MemoryDevice> start(TestCluster cluster) throws Exception {
+        cluster.clock = () -> Instant.now().plusMillis(skippedMillis.get());
+        cluster.store = cluster.store.withPartitioning(1, 1).withSegmentSizeBytes(2 * MIB);
+        List<MemoryDevice> disks = Stream.generate(MemoryDevice::new).limit(NODES).toList();
+        for (int i = 0; i < NODES; i++) {
+            cluster.start(i, disks.get(i));
+        }
+        LocalNode node = cluster.node(0);
+        TestCluster.await(
+                "all nodes vote",
+                () ->
+                        Objects.requireNonNull(node.clusterStatus()).partitions().stream()
+                                .allMatch(partition -> partition.voters().size() == NODES));
+        return disks;
+    }
+
+    private static void deleteLog(LocalNode node) throws Exception {
+        assertThat(node.awaitLatestEnd(0)).isNull();
+        EraseOrder tombstone =
+                Objects.requireNonNull(
+                        ExpiryOrders.trimAll(
+                                node.reader(),
+                                0,
+                                LOG,
+                                LOG.defaultPartitionKey(),
+                                node.reader().watermark(0),
+                                null,
+                                null));
+        assertThat(TestCluster.append(node, tombstone.partitionKey(), tombstone.event()))
+                .isInstanceOf(AppendResult.Appended.class);
     }
 }

@@ -53,6 +53,7 @@ public final class TestCluster implements AutoCloseable {
     int copies;
     IntFunction<String> zones = _ -> "";
     long moveBytesPerSecond = 1 << 30;
+    InstantSource clock = InstantSource.system();
     StoreOptions store =
             StoreOptions.defaults().withPartitioning(8, 2).withSegmentSizeBytes(4 << 20);
 
@@ -100,7 +101,7 @@ public final class TestCluster implements AutoCloseable {
                 LocalNode.open(
                         options(index).withCluster(cluster),
                         device,
-                        InstantSource.system(),
+                        clock,
                         DeadlineOptions.DEFAULT,
                         zones.apply(index));
         set(index, node);
