@@ -6,6 +6,7 @@ import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.Membership;
 import io.sierra.cluster.membership.Placement;
 import io.sierra.cluster.membership.Protocol;
+import io.sierra.cluster.membership.internal.NoLeaderException;
 import io.sierra.cluster.membership.internal.Topology;
 import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.cluster.membership.internal.TopologyAgreement;
@@ -21,6 +22,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +31,12 @@ import org.jspecify.annotations.Nullable;
 /** Validates, plans and starts an operator's changes to the nodes of the cluster. */
 final class ClusterAdmin implements TopologyAdmin {
     private static final long REMOVAL_TIMEOUT_SECONDS = 30;
+    private static final long ELECTION_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long ELECTION_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    interface Attempt<T> {
+        T run() throws IOException;
+    }
 
     private final ClusterOptions options;
     private final int partitionCount;
@@ -87,12 +96,15 @@ final class ClusterAdmin implements TopologyAdmin {
 
     @Override
     public Plan planRemoval(int node) throws IOException {
-        return planOf(thread.call(() -> topologyWithout(node)));
+        return planOf(
+                retryDuringElection(
+                        () -> thread.call(() -> topologyWithout(node)), LockSupport::parkNanos));
     }
 
     @Override
     public void remove(int node) throws IOException {
-        Future<Boolean> isRemoved = beginRemoval(node);
+        Future<Boolean> isRemoved =
+                retryDuringElection(() -> beginRemoval(node), LockSupport::parkNanos);
         try {
             if (!isRemoved.get(REMOVAL_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new IOException(
@@ -108,6 +120,18 @@ final class ClusterAdmin implements TopologyAdmin {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);
         }
+    }
+
+    /** Keeps an ordinary change of leader from being reported as a lost quorum. */
+    static <T> T retryDuringElection(Attempt<T> attempt, LongConsumer sleeper) throws IOException {
+        for (long waited = 0; waited < ELECTION_WAIT_NANOS; waited += ELECTION_POLL_NANOS) {
+            try {
+                return attempt.run();
+            } catch (NoLeaderException _) {
+                sleeper.accept(ELECTION_POLL_NANOS);
+            }
+        }
+        return attempt.run();
     }
 
     /** Starts a removal; see {@link TopologyAgreement#outcomeOfRemoval}. */

@@ -1,5 +1,6 @@
 package io.sierra.cluster.writers;
 
+import io.sierra.cluster.membership.internal.NoLeaderException;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -53,6 +54,7 @@ class ClusterThread {
             return executor.submit(task).get();
         } catch (ExecutionException e) {
             switch (e.getCause()) {
+                case NoLeaderException cause -> throw cause;
                 case IOException cause -> throw new IOException(cause.getMessage(), cause);
                 case IllegalArgumentException cause ->
                         throw new IllegalArgumentException(cause.getMessage(), cause);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.cluster.membership.ClusterSize.Wanted;
+import io.sierra.cluster.membership.internal.NoLeaderException;
 import io.sierra.cluster.membership.internal.Topology;
 import io.sierra.cluster.membership.internal.TopologyAgreement;
 import io.sierra.cluster.partition.Member;
@@ -204,10 +205,13 @@ final class TopologyAgreementTest {
     @Test
     void removal_isRefusedWithAReason() throws IOException {
         TestNode first = start("      ");
+        assertThatThrownBy(() -> first.agreement.planRemoval(2, 2, VOTERS, _ -> false))
+                .isInstanceOf(NoLeaderException.class);
         first.membership.onGone(1, 1);
         first.membership.onGone(2, 1);
 
         assertThatThrownBy(() -> first.agreement.planRemoval(2, 2, VOTERS, _ -> true))
+                .isNotInstanceOf(NoLeaderException.class)
                 .hasMessageContaining("partition 0 has no leader with a quorum");
         assertThatThrownBy(() -> first.agreement.planRemoval(6, 2, VOTERS, _ -> true))
                 .hasMessageContaining("one of [0, 1, 2, 3, 4, 5]");

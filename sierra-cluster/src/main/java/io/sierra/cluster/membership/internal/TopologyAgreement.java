@@ -309,11 +309,13 @@ public final class TopologyAgreement {
         for (int id = 0; id < voters.size(); id++) {
             List<Integer> holders = voters.get(id);
             boolean isAffected = holders.isEmpty() || holders.contains(node);
-            if (isAffected && !(isMajority(holders, this::isLive) && hasLeader.test(id))) {
-                throw new IOException(
+            boolean isMajorityUp = isMajority(holders, this::isLive);
+            if (isAffected && !(isMajorityUp && hasLeader.test(id))) {
+                String message =
                         refusal
                                 + "partition %d has no leader with a quorum, so the removal could lose events. Start any node that is down, and repeat the command. If disks are permanently lost, first run `sierradb cluster recover-partitions`"
-                                        .formatted(id));
+                                        .formatted(id);
+                throw isMajorityUp ? new NoLeaderException(message) : new IOException(message);
             }
         }
         if (!membership.size().isAgreed()) {

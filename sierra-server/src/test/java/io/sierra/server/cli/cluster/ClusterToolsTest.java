@@ -199,8 +199,7 @@ final class ClusterToolsTest {
                     client.callWithText("EERASE", "客户-" + i, "-", "+");
                 }
             }
-            assertThat(run("cluster", "status", "--address", cluster.address(0)).out())
-                    .doesNotContain("can be stopped");
+            assertThat(awaitStatus(cluster.address(0), "")).doesNotContain("can be stopped");
             awaitStatus(
                     cluster.address(1),
                     "\n"
@@ -210,14 +209,15 @@ final class ClusterToolsTest {
     }
 
     /** Polls the status, which exits with 1 while a moving partition changes its leader. */
-    private void awaitStatus(String address, String expected) throws Exception {
-        awaitStatus(address, /* exitCode= */ 0, expected);
+    private String awaitStatus(String address, String expected) throws Exception {
+        return awaitStatus(address, /* exitCode= */ 0, expected);
     }
 
-    private void awaitStatus(String address, int exitCode, String expected) throws Exception {
-        poll(
-                () -> CommandLineResult.of(home, "cluster", "status", "--address", address),
-                status -> status.exitCode() == exitCode && status.out().contains(expected));
+    private String awaitStatus(String address, int exitCode, String expected) throws Exception {
+        return poll(
+                        () -> CommandLineResult.of(home, "cluster", "status", "--address", address),
+                        status -> status.exitCode() == exitCode && status.out().contains(expected))
+                .out();
     }
 
     /** Starts a thread that appends until {@link #stopped} and records acknowledged payloads. */
@@ -321,7 +321,7 @@ final class ClusterToolsTest {
                     .contains("recovered ");
             assertThat(export(cluster, 1)).isEqualTo(events);
             importEvents(cluster, 1, 50);
-            run("cluster", "status", address);
+            awaitStatus(cluster.address(1), "");
 
             cluster.start(0);
             RealCluster.await("node 0 is fenced", () -> cluster.node(0).fence() != null);
