@@ -6,6 +6,7 @@ import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.server.access.Access;
+import io.sierra.server.cli.tool.CommandFailedException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -74,8 +75,8 @@ final class ImportLineSelector {
         if (remapped.isDeadline()) {
             return new ImportBatch.Item(file.location(), remapped);
         }
-        EventLine surviving =
-                prescan.tombstones().apply(file.location(), withReferencedKey(remapped));
+        requireKnownKey(file.location(), remapped);
+        EventLine surviving = prescan.tombstones().apply(file.location(), remapped);
         if (surviving == null || surviving.isErased() != remapped.isErased()) {
             deleted++;
         }
@@ -90,18 +91,20 @@ final class ImportLineSelector {
                         /* hasDerivedId= */ read.eventId() == null);
     }
 
-    /** Makes a default key explicit if erasures or snapshots refer to the stream by that key. */
-    private EventLine withReferencedKey(EventLine line) {
-        StreamRef stream = StreamRef.of(line);
-        if (line.partitionKey() != null
-                || !StreamRef.hasApplicationEvents(line.stream())
-                || prescan.needsVersionsOf(stream)) {
-            return line;
+    /** Throws if erasures or snapshots refer to a key that may or may not be the line's key. */
+    private void requireKnownKey(EventFile.Location location, EventLine line) {
+        if (keyRule != KeyRule.UNKNOWN || line.partitionKey() != null) {
+            return;
         }
-        UUID key = stream.keyBy(keyRule).toUuid();
-        return prescan.needsVersionsOf(new StreamRef(line.stream(), key))
-                ? line.with(line.eventId(), key)
-                : line;
+        UUID key = StreamRef.of(line).keyBy(KeyRule.TAG).toUuid();
+        if ((options.erases() || options.renumbers())
+                && prescan.needsVersionsOf(new StreamRef(line.stream(), key))) {
+            throw new CommandFailedException(
+                    location
+                            + ": this user may not look up the default key of a stream with a tag;"
+                            + " add partition_key to the stream's lines, as in its erasures and"
+                            + " snapshots");
+        }
     }
 
     interface BatchHandler {

@@ -83,7 +83,7 @@ final class Importer implements AutoCloseable {
         this.keyRule = PartitionKeyMapper.detectKeyRule(link);
         this.input = input;
         this.order = new ImportOrderKeeper(link, keyRule, log);
-        this.guard = new StreamEndGuard(options, keyRule, prescan);
+        this.guard = new StreamEndGuard(options, prescan);
         this.reimports = new ReimportDetector(input.modifiedMillis());
         this.snapshots = new SnapshotImporter(prescan, reimports, options.renumbers());
         this.selector = newSelector(log::warn);

@@ -2,6 +2,7 @@ package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.KeyRule;
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import java.io.IOException;
@@ -11,8 +12,9 @@ import org.agrona.collections.Long2LongHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps the partition keys of tagged streams in exports of older stores to the keys that a new store
- * derives from the tag.
+ * Gives all lines of a stream the same {@link StreamRef}, by omitting a default partition key. In
+ * exports of older stores, it also omits the keys of tagged streams, which a new store derives from
+ * the tag.
  *
  * <p>An older store can have several streams with the same id but different keys. The new store
  * would merge these streams, so only the first of them is imported. This check takes 16 bytes per
@@ -33,9 +35,10 @@ final class PartitionKeyMapper {
                         List.of("ESVER", "{tag}", "PARTITION_KEY", new UUID(0, 0)),
                         "INVALIDARG",
                         "NOPERM");
-        return reply instanceof RespValue.Failed error && error.code().equals("INVALIDARG")
-                ? KeyRule.TAG
-                : KeyRule.NAME;
+        if (reply instanceof RespValue.Failed error) {
+            return error.code().equals("INVALIDARG") ? KeyRule.TAG : KeyRule.UNKNOWN;
+        }
+        return KeyRule.NAME;
     }
 
     PartitionKeyMapper(KeyRule keyRule) {
@@ -49,8 +52,15 @@ final class PartitionKeyMapper {
 
     /** Returns a stream's partition key in the target store, or null for its default key. */
     @Nullable UUID remap(String streamName, @Nullable UUID keyInFile) throws BadLineException {
+        if (keyInFile == null) {
+            return null;
+        }
         StreamId stream = StreamId.of(streamName);
-        if (keyInFile == null || keyRule.problemWith(stream, PartitionKey.of(keyInFile)) == null) {
+        PartitionKey stated = PartitionKey.of(keyInFile);
+        if (stated.equals(keyRule.keyOf(stream)) && !OwnStreams.contains(stream)) {
+            return null;
+        }
+        if (keyRule.problemWith(stream, stated) == null) {
             return keyInFile;
         }
         long name = stream.defaultPartitionKey().leastSignificantBits();

@@ -2,6 +2,7 @@ package io.sierra.server.cli.transfer;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.sierra.protocol.id.KeyRule;
 import io.sierra.storage.internal.SnapshotStreamNaming;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -19,7 +20,15 @@ record SnapshotLine(EventLine line, StreamRef base, long coveredVersion) {
     static @Nullable SnapshotLine of(EventLine line) {
         StreamRef base =
                 StreamRef.isSnapshotStream(line.stream()) ? StreamRef.of(line).base() : null;
-        return base == null ? null : new SnapshotLine(line, base, versionIn(line.metadata()));
+        if (base == null) {
+            return null;
+        }
+        long version = versionIn(line.metadata());
+        // A stream that does not share the key of its base may have ordinary events.
+        boolean sharesKey = StreamRef.of(line).keyBy(KeyRule.TAG).equals(base.keyBy(KeyRule.TAG));
+        return version == UNKNOWN && line.partitionKey() == null && !sharesKey
+                ? null
+                : new SnapshotLine(line, base, version);
     }
 
     private static long versionIn(byte[] metadata) {

@@ -96,8 +96,8 @@ final class StoreVersionCheck {
         }
     }
 
-    private long hashOf(ImportBatch.Item item) {
-        return guard.hashOf(item.event());
+    private static long hashOf(ImportBatch.Item item) {
+        return StreamRef.of(item.event()).hash();
     }
 
     private void addExistingStreams(List<ImportBatch.Item> items) throws IOException {

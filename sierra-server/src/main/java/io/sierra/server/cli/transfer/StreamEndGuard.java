@@ -1,7 +1,6 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.protocol.id.KeyRule;
 import io.sierra.server.cli.tool.CommandFailedException;
 import java.io.IOException;
 import java.util.HashMap;
@@ -20,21 +19,20 @@ final class StreamEndGuard {
     private static final long MAX_STREAMS = ImportValidator.TABLE_BYTES / 64;
 
     private final ImportOptions options;
-    private final KeyRule keyRule;
+
     private final ImportPrescan prescan;
 
     /** By stream hash, the position of the next append; 0 for a stream without events. */
     private final Long2LongHashMap ends = new Long2LongHashMap(0);
 
-    StreamEndGuard(ImportOptions options, KeyRule keyRule, ImportPrescan prescan) {
+    StreamEndGuard(ImportOptions options, ImportPrescan prescan) {
         this.options = options;
-        this.keyRule = keyRule;
+
         this.prescan = prescan;
     }
 
-    long hashOf(EventLine line) {
-        StreamRef stream = StreamRef.of(line);
-        return new StreamRef(stream.name(), stream.keyBy(keyRule).toUuid()).hash();
+    private static long hashOf(EventLine line) {
+        return StreamRef.of(line).hash();
     }
 
     void expect(long hash, long end) {

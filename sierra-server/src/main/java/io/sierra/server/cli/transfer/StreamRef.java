@@ -20,7 +20,10 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Identifies a stream in an import or export; a null key means the stream's default key. */
+/**
+ * Identifies a stream in an import or export; a null key means the stream's default key. Only
+ * references whose keys come from {@link PartitionKeyMapper} can be compared.
+ */
 record StreamRef(String name, @Nullable UUID partitionKey) {
     private static final int MAX_LISTED = 20;
 
@@ -59,7 +62,11 @@ record StreamRef(String name, @Nullable UUID partitionKey) {
     /** Returns the stream whose snapshots this stream holds, or null if it holds no snapshots. */
     @Nullable StreamRef base() {
         StreamId base = SnapshotStreamNaming.baseOf(StreamId.of(name));
-        return base == null ? null : new StreamRef(base.toString(), partitionKey);
+        if (base == null) {
+            return null;
+        }
+        boolean isDefault = base.defaultPartitionKey().toUuid().equals(partitionKey);
+        return new StreamRef(base.toString(), isDefault ? null : partitionKey);
     }
 
     /** Returns a 64-bit hash, for compact tables with an entry for every stream of a file. */
