@@ -3,6 +3,7 @@ package io.sierra.server.cli.transfer;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.reply.ErrorCode;
 import io.sierra.server.cli.tool.CommandFailedException;
+import io.sierra.server.text.internal.ControlCharacters;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -21,11 +22,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A batch of import lines, appended in a pipeline and retried until all are settled.
  *
- * <p>Each append carries the stream's expected version. If one append is rejected, because a queue
- * is full or another client wrote to the stream, the stream's later appends fail too instead of
- * overtaking it, and all are retried in order. The server acknowledges an event that is already
- * stored regardless of its expected version. Likewise, an append with a timestamp requires the
- * previous append of its partition.
+ * <p>Each append carries the stream's expected version. If one append is rejected, the stream's
+ * later appends fail too instead of overtaking it, and all are retried in order. Only another
+ * client's event can give a later append the version that it expects, which ends the import. The
+ * server acknowledges an event that is already stored regardless of its expected version. Likewise,
+ * an append with a timestamp requires the previous append of its partition.
  *
  * <p>A line that an earlier import got past is only probed, not appended, if its stream has lost
  * events or holds snapshots.
@@ -151,10 +152,13 @@ final class ImportBatch {
         List<RespValue> replies = send(link, sent, guard);
         List<Item> toRetry = new ArrayList<>();
         lastError = "";
+        Map<StreamRef, Integer> lastAdded = new HashMap<>();
         // A rejection may end the import, so count all stored events first.
         for (int i = 0; i < sent.size(); i++) {
             if (!(replies.get(i) instanceof RespValue.Failed error)) {
-                count(sent.get(i), replies.get(i).asDictionary());
+                if (count(sent.get(i), replies.get(i).asDictionary())) {
+                    lastAdded.put(StreamRef.of(sent.get(i).event()), i);
+                }
             } else if (ErrorCode.isOutcomeUnknown(error.code())) {
                 unanswered++;
             }
@@ -172,11 +176,25 @@ final class ImportBatch {
                 fellBack = true;
                 toRetry.add(sent.get(i));
             } else if (!settleRejection(sent.get(i), error, link)) {
+                if (i < lastAdded.getOrDefault(StreamRef.of(sent.get(i).event()), -1)) {
+                    requireStored(sent.get(i), link);
+                }
                 toRetry.add(sent.get(i));
             }
         }
         pending = toRetry;
         return fellBack || toRetry.size() < sent.size();
+    }
+
+    /** Throws if a line is missing although a later line of its stream was just stored. */
+    private static void requireStored(Item item, ReconnectingClient link) throws IOException {
+        if (isVersionConflict(ExistingEventIdProbe.probe(List.of(item.event()), link).getFirst())) {
+            throw new CommandFailedException(
+                    "%s: another client appended to stream %s in the place of this line, and later lines are stored. Stop the other writers and import the file into an empty store, or repeat the import with --ignore-versions to append the line out of order"
+                            .formatted(
+                                    item.location(),
+                                    ControlCharacters.escape(item.event().stream())));
+        }
     }
 
     private List<RespValue> send(ReconnectingClient link, List<Item> items, Guard guard)
@@ -275,7 +293,8 @@ final class ImportBatch {
         }
     }
 
-    private void count(Item item, RespValue.Dictionary event) throws IOException {
+    /** Counts a stored line, and returns true if the line is new. */
+    private boolean count(Item item, RespValue.Dictionary event) throws IOException {
         long partition = event.number("partition_id");
         long sequence = event.number("partition_sequence");
         ends.merge((int) partition, sequence + 1, Math::max);
@@ -283,9 +302,10 @@ final class ImportBatch {
         if (event.number("stream_version") > Objects.requireNonNull(before)
                 && addedPositions.add(List.of(partition, sequence))) {
             order.onAdded(item.event(), (int) partition);
-        } else {
-            alreadyStored++;
+            return true;
         }
+        alreadyStored++;
+        return false;
     }
 
     private boolean settleRejection(Item item, RespValue.Failed error, ReconnectingClient link)

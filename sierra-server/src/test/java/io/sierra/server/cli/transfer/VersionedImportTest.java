@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -28,6 +30,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests repeated and corrected imports of files with versions. In a file such as {@code 1a 2b},
@@ -236,6 +239,37 @@ final class VersionedImportTest {
         }
         assertThat(server.importFrom(file, "--map=payload=data").out()).contains("3 already there");
         assertThat(stored()).isEqualTo("abc");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void appendOfAnotherClientWithinABatch_neverReordersTheLines(Source next) throws IOException {
+        source = next;
+        Path file = write("1a 2b 3c");
+        AtomicBoolean hasAppended = new AtomicBoolean();
+        Predicate<List<String>> appendBeforeSecondLine =
+                command -> {
+                    if (command.contains("b")
+                            && command.contains("0")
+                            && !hasAppended.getAndSet(true)) {
+                        assertThatCode(() -> server.call("EAPPEND", stream(), "N", "x"))
+                                .doesNotThrowAnyException();
+                    }
+                    return false;
+                };
+        try (RejectingProxy proxy =
+                new RejectingProxy(server.address(), "unused", appendBeforeSecondLine)) {
+            CommandLineResult run =
+                    proxy.run(directory, "import", file.toString(), "--map=payload=data");
+
+            assertThat(stored()).isEqualTo("axc");
+            assertThat(run.exitCode()).isEqualTo(1);
+            assertThat(run.err()).contains("line 3: another client", "later lines");
+        }
+        assertThat(server.importFrom(file, "--map=payload=data").exitCode()).isEqualTo(1);
+        assertThat(server.importFrom(file, "--map=payload=data", "--ignore-versions").exitCode())
+                .isZero();
+        assertThat(stored()).isEqualTo("axcb");
     }
 
     @Test
