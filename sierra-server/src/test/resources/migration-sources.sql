@@ -63,3 +63,5 @@ ALTER DATABASE postgres SET bytea_output = 'escape';
 ALTER DATABASE postgres SET DateStyle = 'SQL, DMY';
 ALTER DATABASE postgres SET TimeZone = 'Asia/Kolkata';
 ALTER DATABASE postgres SET client_encoding = 'LATIN1';
+ALTER DATABASE postgres SET search_path = public, pg_temp;
+CREATE TABLE history (unrelated int);

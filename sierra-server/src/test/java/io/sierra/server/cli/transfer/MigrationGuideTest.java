@@ -2,6 +2,7 @@ package io.sierra.server.cli.transfer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.sierra.server.cli.CommandLineResult;
@@ -15,11 +16,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the manual's queries against PostgreSQL and DuckDB. */
 @SystemTest
@@ -30,46 +36,240 @@ final class MigrationGuideTest {
     private static final int OLD_EVENTS = 50;
     private static final String SETTLED = "WHERE latest < now() - interval '1 hour'";
     private static final String WINDOW = "latest >= '2025-06-01'";
+    private static final String MARTEN_TABLE =
+            """
+            CREATE TABLE mt_events (stream_id text, version int, is_archived bool, seq_id serial,
+              data serial, is_skipped bool, id uuid DEFAULT gen_random_uuid(), type text DEFAULT 'N',
+              tenant_id text DEFAULT '*DEFAULT*', timestamp timestamptz DEFAULT '2024-01-01Z');
+            """;
+
+    private static String folder = "";
+    private static String postgresUrl = "";
 
     @TempDir private Path directory;
 
-    @Test
-    void eachSource_movesInWithItsContentsAndOrder() throws Exception {
+    /** Starts the shared PostgreSQL on first use, and returns its URL. */
+    private String postgres() throws Exception {
         assumeTrue(
                 Files.isDirectory(Path.of("/usr/lib/postgresql")), "PostgreSQL is not installed");
-        String port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = Integer.toString(free.getLocalPort());
-        }
-        String folder = Files.createTempDirectory("sierra-postgres").toString();
-        run(POSTGRES, "start", folder, port);
-        try {
-            String url = "postgresql://postgres@127.0.0.1:" + port;
-            run(
-                    "psql",
-                    url,
-                    "-qX",
-                    "-v",
-                    "ON_ERROR_STOP=1",
-                    "-f",
-                    ROOT.resolve("sierra-server/src/test/resources/migration-sources.sql")
-                            .toString());
-            List<String> queries = blocks("migrate.md", "sql");
-            assertThat(queries).hasSize(6);
-            for (String view : queries.subList(1, queries.size())) {
-                Files.writeString(directory.resolve("history.sql"), view);
-                try (TransferServerFixture server =
-                        new TransferServerFixture(
-                                Files.createTempDirectory(directory, "store"), false, 5)) {
-                    cutOver(url, queries.getFirst(), server);
-                    assertHistory(server);
-                }
+        if (postgresUrl.isEmpty()) {
+            String port;
+            try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+                port = Integer.toString(free.getLocalPort());
             }
-            assertCutoffKeepsStreamOrder(url, queries.getFirst());
-            assertMartenSpecialCases(url, queries.get(1), queries.getFirst());
-        } finally {
-            run(POSTGRES, "stop", folder);
+            folder = Files.createTempDirectory("sierra-postgres").toString();
+            run(POSTGRES, "start", folder, port);
+            postgresUrl = "postgresql://postgres@127.0.0.1:" + port;
         }
+        return postgresUrl;
+    }
+
+    @AfterAll
+    static void stopPostgres() throws Exception {
+        if (!postgresUrl.isEmpty()) {
+            postgresUrl = "";
+            assertThat(new ProcessBuilder(POSTGRES, "stop", folder).start().waitFor()).isZero();
+        }
+    }
+
+    @Test
+    void eachSource_movesInWithItsContentsAndOrder() throws Exception {
+        String url = postgres();
+        sql(
+                url,
+                Files.readString(
+                        ROOT.resolve("sierra-server/src/test/resources/migration-sources.sql")));
+        List<String> queries = blocks("migrate.md", "sql");
+        assertThat(queries).hasSize(6);
+        for (String view : queries.subList(1, queries.size())) {
+            Files.writeString(directory.resolve("history.sql"), view);
+            try (TransferServerFixture server =
+                    new TransferServerFixture(
+                            Files.createTempDirectory(directory, "store"), false, 5)) {
+                cutOver(url, queries.getFirst(), server);
+                assertHistory(server);
+            }
+        }
+        assertCutoffKeepsStreamOrder(url, queries.getFirst());
+        assertMartenSpecialCases(url, queries.get(1), queries.getFirst());
+    }
+
+    @Test
+    void exportThatFailsHalfway_leavesNoFileToImport() throws Exception {
+        String url = marten("('a', 1, false)");
+        export(url, query());
+        sql(url, "INSERT INTO mt_events VALUES (chr(246), 1, false)");
+
+        assertThatThrownBy(() -> export(url, query()))
+                .hasMessageContaining("invalid byte sequence");
+        assertThat(directory.resolve("events.csv")).doesNotExist();
+    }
+
+    @Test
+    void rowSecurityThatHidesEvents_failsTheExport() throws Exception {
+        String url = marten("('a', 1, false), ('b', 1, false)");
+        sql(
+                url,
+                """
+                CREATE ROLE application LOGIN;
+                GRANT SELECT ON mt_events TO application;
+                ALTER TABLE mt_events ENABLE ROW LEVEL SECURITY;
+                CREATE POLICY visible ON mt_events USING (stream_id = 'a')
+                """);
+
+        assertThatThrownBy(() -> export(url + "?user=application", query()))
+                .hasMessageContaining("row-level security");
+    }
+
+    @Test
+    void rowSecurityThatHidesRailsStreams_failsTheExport() throws Exception {
+        String url =
+                source(
+                        "event_store_events",
+                        "UTF8",
+                        """
+                        CREATE TABLE event_store_events (id int, event_id uuid, event_type text,
+                          created_at timestamp, data bytea, metadata bytea);
+                        CREATE TABLE event_store_events_in_streams (id int, event_id uuid, stream text);
+                        ALTER TABLE event_store_events_in_streams ENABLE ROW LEVEL SECURITY;
+                        CREATE ROLE rails LOGIN;
+                        GRANT CREATE ON SCHEMA public TO rails;
+                        GRANT SELECT ON ALL TABLES IN SCHEMA public TO rails
+                        """);
+
+        assertThatThrownBy(() -> export(url + "?user=rails", query()))
+                .hasMessageContaining("row-level security");
+    }
+
+    @Test
+    void martenStream_isSplitOnlyWhereItsIdWasReused() throws Exception {
+        String url =
+                marten(
+                        """
+                        ('continued', 1, true), ('continued', 2, false), ('twice', 1, true), ('twice', 1, true),
+                        ('twice', 1, false), ('compacted', 1, true), ('compacted', 3, true), ('compacted', 9, false)
+                        """);
+
+        try (TransferServerFixture server = migrate(url)) {
+            assertThat(server.payloads("continued")).containsExactly("1", "2");
+            assertThat(server.payloads("twice:archived:archived")).containsExactly("3");
+            assertThat(server.payloads("twice:archived")).containsExactly("4");
+            assertThat(server.payloads("twice")).containsExactly("5");
+            assertThat(server.payloads("compacted:archived")).containsExactly("6", "7");
+            assertThat(server.payloads("compacted")).containsExactly("8");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "is_archived = true | 3 | 0",
+                "is_archived = true | 1 | 1",
+                "is_skipped = version = 2 | 3 | 1"
+            })
+    void martenChangeDuringTheMigration_failsVerificationIfItAltersCopiedEvents(
+            String change, int nextVersion, int exitCode) throws Exception {
+        String url = marten("('a', 1, false), ('a', 2, false)");
+        try (TransferServerFixture server = migrate(url)) {
+            sql(url, "UPDATE mt_events SET " + change);
+            sql(url, "INSERT INTO mt_events VALUES ('a', %d, false)".formatted(nextVersion));
+            export(url, query());
+            Path file = directory.resolve("events.csv");
+            var _ = server.importFrom(file);
+
+            assertThat(server.importFrom(file, "--verify").exitCode()).isEqualTo(exitCode);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF8", "LATIN1", "SQL_ASCII"})
+    void commandedMetadata_keepsItsBytes(String encoding) throws Exception {
+        String fields = "\"correlation_id\":\"größe 客户\",\"a\":\"\\u00f6\\u0000\\\"\",\"b\":1e2}";
+        String id = "{\"correlation_id\": \"" + new UUID(0, 1) + "\"";
+        String url =
+                source(
+                        "stream_events",
+                        encoding,
+                        """
+                        CREATE TABLE events AS
+                        SELECT *, gen_random_uuid() AS event_id, 'N' AS event_type, now() AS created_at, bytea '' AS data,
+                          NULL::uuid AS causation_id, CASE WHEN n > 2 THEN lpad('1', 32, '0')::uuid END AS correlation_id
+                        FROM decode('%s', 'hex') m,
+                          unnest(ARRAY[m, '[1]', m, NULL, '', 'null', '{ }']) WITH ORDINALITY v(metadata, n);
+                        CREATE VIEW streams AS SELECT 1 AS stream_id, 'a' AS stream_uuid;
+                        CREATE VIEW stream_events (event_id, stream_id, stream_version, original_stream_id, original_stream_version)
+                        AS SELECT event_id, 0, n, 1, n FROM events
+                        """
+                                .formatted(
+                                        HexFormat.of().formatHex(("{" + fields).getBytes(UTF_8))));
+
+        try (TransferServerFixture server = migrate(url)) {
+            assertThat(server.feed("metadata"))
+                    .map(io.sierra.server.testing.RespClient::textOf)
+                    .containsExactly(
+                            "{" + fields,
+                            "[1]",
+                            id + ", " + fields,
+                            id + "}",
+                            id + "}",
+                            id + "}",
+                            id + "}");
+        }
+    }
+
+    @Test
+    void axonTimeWithNanoseconds_keepsItsMillisecond() throws Exception {
+        String url =
+                source(
+                        "domain_event_entry",
+                        "UTF8",
+                        """
+                        CREATE TABLE domain_event_entry AS
+                        SELECT 1 AS global_index, gen_random_uuid() AS event_identifier, 'a' AS aggregate_identifier,
+                          0 AS sequence_number, 'N' AS payload_type, NULL AS payload_revision, NULL::oid AS payload,
+                          NULL::oid AS meta_data, '2024-12-31T23:59:59.999999900Z' AS time_stamp
+                        """);
+
+        try (TransferServerFixture server = migrate(url)) {
+            assertThat(server.call("EFEED").events().getFirst().get("timestamp").number())
+                    .isEqualTo(Instant.parse("2024-12-31T23:59:59.999Z").toEpochMilli());
+        }
+    }
+
+    private String marten(String rows) throws Exception {
+        return source(
+                "mt_events", "SQL_ASCII", MARTEN_TABLE + "INSERT INTO mt_events VALUES " + rows);
+    }
+
+    /** Creates a database, saves the guide's view of the table, and returns the database's URL. */
+    private String source(String table, String encoding, String setup) throws Exception {
+        String name = directory.getFileName().toString();
+        sql(
+                postgres(),
+                "CREATE DATABASE \"%s\" TEMPLATE template0 ENCODING '%s'"
+                        .formatted(name, encoding));
+        String url = postgres() + "/" + name;
+        sql(url, setup);
+        Files.write(
+                directory.resolve("history.sql"),
+                blocks("migrate.md", "sql").stream().filter(view -> view.contains(table)).toList());
+        return url;
+    }
+
+    private TransferServerFixture migrate(String url) throws Exception {
+        export(url, query());
+        TransferServerFixture server = new TransferServerFixture(directory.resolve("store"), false);
+        CommandLineResult result = server.importFrom(directory.resolve("events.csv"));
+        if (result.exitCode() != 0) {
+            server.close();
+            throw new AssertionError(result.err());
+        }
+        return server;
+    }
+
+    private static String query() throws IOException {
+        return blocks("migrate.md", "sql").getFirst();
     }
 
     /**
@@ -102,7 +302,12 @@ final class MigrationGuideTest {
         sql(url, "TRUNCATE sample");
         writeUpTo(url, 33);
         export(url, filtered(query, SETTLED));
-        for (String step : blocks("migrate.md", "sh").getFirst().lines().skip(1).toList()) {
+        for (String step :
+                blocks("migrate.md", "sh")
+                        .getFirst()
+                        .lines()
+                        .dropWhile(line -> !line.startsWith("sierradb"))
+                        .toList()) {
             String[] words = step.split(" ", -1);
             assertThat(words[2]).isEqualTo("events.csv");
             load(server, Arrays.copyOfRange(words, 3, words.length));
@@ -154,8 +359,15 @@ final class MigrationGuideTest {
 
     private void export(String url, String query) throws Exception {
         Files.writeString(directory.resolve("export.sql"), query);
-        String step = blocks("migrate.md", "sh").getFirst().lines().findFirst().orElseThrow();
-        run("env", "DATABASE_URL=" + url, "sh", "-c", step);
+        String step = blocks("migrate.md", "sh").getFirst().split("\nsierradb", 2)[0];
+        run(
+                "env",
+                "DATABASE_URL=" + url,
+                "POSIXLY_CORRECT=1",
+                "PGOPTIONS=-c standard_conforming_strings=off",
+                "sh",
+                "-c",
+                step);
     }
 
     private String load(TransferServerFixture server, String... options) {
