@@ -238,6 +238,11 @@ final class StoreVersionCheck {
                         + " contents and the timestamp of the stream's last event. If these lines"
                         + " are new, add --ignore-versions");
             log.warn(
+                    streams.values().stream().filter(StreamAlignment::hasDisplacedMatch).count(),
+                    "streams have a line that counts as already there, because it equals an event"
+                        + " that the store numbers differently. If events can be identical, import"
+                        + " each stream with all its versions, and check the result with --verify");
+            log.warn(
                     streams.values().stream().filter(StreamAlignment::mayRepeatEvent).count(),
                     "streams have a line that counts as new, although it resembles a stored"
                             + " event. If the file overlaps an earlier import, such lines are"

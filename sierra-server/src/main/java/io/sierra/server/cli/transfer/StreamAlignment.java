@@ -93,6 +93,8 @@ final class StreamAlignment {
     private int previewBytes;
     private int lastContentsHash;
     private boolean repeatsEvent;
+    private boolean hasDisplacedMatch;
+    private boolean isNotNewer;
 
     StreamAlignment(Evidence file, long end) {
         this.file = file;
@@ -181,6 +183,7 @@ final class StreamAlignment {
             follow(followers.stream().filter(equal::contains).toList(), newLines + 1);
         }
         if (match >= 0) {
+            hasDisplacedMatch |= match != own - file.base;
             advance(item, match, /* byContents= */ true);
             return doubt != Doubt.BASE; // see confirmedLine
         }
@@ -271,6 +274,8 @@ final class StreamAlignment {
         RespValue.Dictionary last = events.get(end - 1);
         if (last != null) {
             lastMillis = last.number("timestamp");
+            Long millis = item.event().timestampMillis();
+            isNotNewer = millis != null && millis <= lastMillis;
             previewBytes = item.event().previewBytes();
             if (!isErased(last)) {
                 lastContentsHash = hashOf(last.text("event_name"), last.bytes("payload"));
@@ -407,6 +412,7 @@ final class StreamAlignment {
                 && firstNew != null
                 && continues()
                 && (endsWithForeignEvent
+                        || isNotNewer
                         || (firstNew.version - file.base < end
                                 && (file.countsFromOne || !file.hasStoredLines)));
     }
@@ -417,6 +423,11 @@ final class StreamAlignment {
      */
     boolean mayRepeatEvent() {
         return position < 0 && repeatsEvent;
+    }
+
+    /** Returns true if a line counts as stored because it equals an event with another version. */
+    boolean hasDisplacedMatch() {
+        return hasDisplacedMatch;
     }
 
     /** Hashes as much of a payload as was read of the last event. */

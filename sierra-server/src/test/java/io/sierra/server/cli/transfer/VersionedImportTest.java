@@ -14,6 +14,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -445,6 +448,76 @@ final class VersionedImportTest {
             throws IOException {
         load(first);
         assertThat(load(second).err()).contains("such lines are stored twice");
+    }
+
+    @Test
+    void correctedLineThatLooksLikeTheNextVersion_getsAWarningForItsTimestamp() throws IOException {
+        source = Source.CHANGING_WITH_TIMES;
+        load("1a 3x");
+
+        assertThat(load("3b").err()).contains("correct an earlier import");
+        assertThat(load("4c").err()).doesNotContain("correct an earlier import");
+    }
+
+    @Test
+    void lineThatEqualsAnEventAfterAGap_isNotDroppedSilently() throws IOException {
+        load("0a 1b");
+
+        assertThat(load("0a 2b").err()).contains("counts as already there");
+        assertThat(load("0a 1b 2b").err()).doesNotContain("counts as already there");
+        assertThat(stored()).isEqualTo("abb");
+    }
+
+    @Test
+    void correctedFirstLineThatEqualsALaterEvent_getsAWarning() throws IOException {
+        load("1! 2a 3b", "--skip-bad");
+
+        assertThat(load("1b 2a 3b").err()).contains("counts as already there", "--verify");
+        assertThat(load("1b 2a 3b", "--verify").err()).contains("line 2: the store has no event");
+    }
+
+    /** Each export has the whole stream so far, with one line that may be invalid or edited. */
+    @ParameterizedTest
+    @EnumSource
+    void randomExports_addExactlyTheirNewLinesOrNothing(Source next) throws IOException {
+        SplittableRandom random = new SplittableRandom(next.name().hashCode());
+        for (int round = 0; round < 8; round++) {
+            nextStream();
+            source = next;
+            int base = random.nextInt(2);
+            List<String> history = new ArrayList<>(List.of(base + "a", (base + 1) + "b"));
+            NavigableSet<String> model = new TreeSet<>(history);
+            load(String.join(" ", history));
+            for (int version = base + 2; version < 9; version += random.nextInt(1, 3)) {
+                history.add(version + Character.toString('a' + history.size()));
+                List<String> lines = new ArrayList<>(history);
+                if (random.nextInt(3) == 0) {
+                    int index = random.nextInt(2, lines.size());
+                    lines.set(
+                            index, lines.get(index).charAt(0) + (random.nextBoolean() ? "!" : "x"));
+                }
+                String file = String.join(" ", lines);
+                boolean hasInvalidLine = lines.removeIf(line -> line.endsWith("!"));
+                boolean fits =
+                        lines.stream().limit(model.size()).toList().equals(List.copyOf(model));
+
+                CommandLineResult run = hasInvalidLine ? load(file, "--skip-bad") : load(file);
+
+                if (fits || !hasInvalidLine) {
+                    assertThat(run.exitCode())
+                            .as("%s after %s", file, model)
+                            .isEqualTo(fits ? 0 : 1);
+                }
+                if (run.exitCode() == 0) {
+                    lines.stream()
+                            .filter(line -> line.charAt(0) > model.getLast().charAt(0))
+                            .forEach(model::add);
+                }
+                assertThat(stored())
+                        .as(file)
+                        .isEqualTo(String.join("", model).replaceAll("\\d", ""));
+            }
+        }
     }
 
     @Test
