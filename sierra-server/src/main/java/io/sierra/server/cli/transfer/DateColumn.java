@@ -2,6 +2,7 @@ package io.sierra.server.cli.transfer;
 
 import io.sierra.server.cli.tool.CommandFailedException;
 import java.time.Month;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -10,19 +11,22 @@ import org.jspecify.annotations.Nullable;
 
 /** Rewrites the dates of one file as ISO 8601, with one order of day and month for all dates. */
 final class DateColumn {
-    private static final String REST = "(?<rest>[Tt ,].*)?";
-    private static final Pattern YEAR_FIRST =
-            Pattern.compile("(?<year>\\d{4})([-/.])(?<month>\\d\\d?)\\2(?<day>\\d\\d?)" + REST);
+    private static final String REST = "(?<rest>[Tt\\h,:].*)?";
     private static final Pattern YEAR_LAST =
-            Pattern.compile("(\\d\\d?)([-/.])(\\d\\d?)\\2(?<year>\\d{4})" + REST);
-    private static final Pattern DAY_AND_NAME =
-            Pattern.compile(
-                    "(?<day>\\d\\d?)\\.?[- ](?<month>[A-Za-z]{3,9})[.,]?[- ](?<year>\\d{4})"
-                            + REST);
-    private static final Pattern NAME_AND_DAY =
-            Pattern.compile("(?<month>[A-Za-z]{3,9})\\.? (?<day>\\d\\d?),? (?<year>\\d{4})" + REST);
+            Pattern.compile("(\\d\\d?)([-/]|\\. ?)(\\d\\d?)\\2(?<year>\\d{4})" + REST);
+    private static final Pattern SHORT_YEAR =
+            Pattern.compile("\\d\\d?([-/. ])\\w{1,3}\\1\\d\\d" + REST);
+    private static final List<Pattern> UNAMBIGUOUS =
+            List.of(
+                    form("YEAR([-/]|\\. ?)(?<month>\\d\\d?)\\2DAY\\.?" + REST),
+                    form("YEAR年(?<month>\\d\\d?)月DAY日" + REST),
+                    form("DAY_*NAME_*YEAR" + REST),
+                    form("NAME_+DAY_+YEAR" + REST),
+                    form("YEAR_+NAME_+DAY" + REST),
+                    form("NAME_+DAY(?<rest> .*) YEAR"));
     private static final Pattern TIME =
-            Pattern.compile("(?i)[T ,] ?(\\d\\d?)(:[\\d:.]+)(?:\\h?([AP])M)?(.*)");
+            Pattern.compile(
+                    "(?i)[T\\h,:]\\h?(?:at )?(\\d\\d?)(:[\\d:.,]+)(?:\\h?([AP])\\.?M\\.?)?(.*)");
     private static final int MONTHS = 12;
 
     /** Parses the whole file, or does nothing if the file can be read only once. */
@@ -53,12 +57,27 @@ final class DateColumn {
                     ? iso(date, second, first)
                     : iso(date, first, second);
         }
-        for (Pattern form : new Pattern[] {YEAR_FIRST, DAY_AND_NAME, NAME_AND_DAY}) {
+        for (Pattern form : UNAMBIGUOUS) {
             if (date.usePattern(form).matches() && monthOf(date.group("month")) > 0) {
                 return iso(date, monthOf(date.group("month")), Integer.parseInt(date.group("day")));
             }
         }
+        if (date.usePattern(SHORT_YEAR).matches()) {
+            throw new BadLineException(
+                    "timestamp %s is ambiguous, because its year has two digits; write the dates like 2024-01-31"
+                            .formatted(text));
+        }
         return text;
+    }
+
+    /** Compiles a date that may follow a weekday. An underscore stands for a separator. */
+    private static Pattern form(String date) {
+        return Pattern.compile(
+                "(?i)(?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*,? )?"
+                        + date.replace("YEAR", "(?<year>\\d{4})")
+                                .replace("NAME", "(?<month>[a-z]{3,9})")
+                                .replace("DAY", "(?<day>\\d\\d?)(?:st|nd|rd|th)?")
+                                .replace("_", "[-/.,\\h]"));
     }
 
     private boolean isDayFirst(int first, int second, String text) throws BadLineException {
@@ -84,7 +103,7 @@ final class DateColumn {
         }
         if (example == null) {
             throw new BadLineException(
-                    "timestamp %s is ambiguous, because no date of the file shows whether the day or the month comes first; write the dates like 2024-01-31"
+                    "timestamp %s is ambiguous, because no date of the file, or no earlier date of a pipe, shows whether the day or the month comes first; write the dates like 2024-01-31"
                             .formatted(text));
         }
         return isDayFirst;
@@ -113,7 +132,9 @@ final class DateColumn {
         if (time.group(3) != null) {
             hour = hour % 12 + (time.group(3).equalsIgnoreCase("P") ? 12 : 0);
         }
-        return iso + " " + padded(hour) + time.group(2) + time.group(4);
+        String zone =
+                time.group(4).toUpperCase(Locale.ROOT).replace("GMT", "UTC").replace(" Z", "Z");
+        return iso + " " + padded(hour) + time.group(2).replace(',', '.') + zone;
     }
 
     private static String padded(int number) {

@@ -11,6 +11,7 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.io.JsonEOFException;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.server.cli.tool.JsonText;
 import io.sierra.storage.internal.HeapPlan;
 import java.io.IOException;
@@ -245,7 +246,7 @@ final class EventLineReader {
     private void checkColumns() throws BadLineException {
         if (!unknown.isEmpty() && syntax.fields().isEmpty()) {
             throw new BadLineException(
-                    "unknown field %s; the valid fields are %s; --map FIELD=COLUMN renames columns and ignores unknown columns"
+                    "unknown field %s; the valid fields are %s; rename the column with --map FIELD=COLUMN, or ignore unknown columns with --map stream=stream"
                             .formatted(unknown.getFirst(), String.join(", ", LineSyntax.MAPPABLE)));
         }
         unknown.forEach(column -> notes.accept("the column " + column + " is not imported"));
@@ -341,7 +342,7 @@ final class EventLineReader {
         if (!parser.currentToken().isNumeric() && !parser.hasToken(JsonToken.VALUE_STRING)) {
             throw new BadLineException("timestamp must be a number or a string");
         }
-        return parser.getText();
+        return parser.getText().strip();
     }
 
     private @Nullable Long timestampMillis() throws BadLineException {
@@ -358,17 +359,20 @@ final class EventLineReader {
             throw new BadLineException(
                     "timestamp " + unitProblem + TimestampParser.hintFor(timestamp));
         }
+        String iso = syntax.dates().toIso(timestamp);
         try {
             return TimestampParser.parse(
-                    syntax.dates().toIso(timestamp),
-                    unit == null ? TimestampUnit.MILLISECONDS : unit,
-                    syntax.zone());
+                    iso, unit == null ? TimestampUnit.MILLISECONDS : unit, syntax.zone());
         } catch (IllegalArgumentException e) {
+            String problem = String.valueOf(e.getMessage());
+            if (!iso.equals(timestamp) && problem.contains(", not ")) {
+                problem = problem.split("(?<=, not )", 2)[0] + Excerpt.of(timestamp);
+            }
             String hint =
-                    String.valueOf(e.getMessage()).startsWith("must have an offset")
+                    problem.startsWith("must have an offset")
                             ? "; specify the zone, for example with --timezone UTC"
                             : "";
-            throw new BadLineException("timestamp " + e.getMessage() + hint, e);
+            throw new BadLineException("timestamp " + problem + hint, e);
         }
     }
 

@@ -24,7 +24,7 @@ final class TimestampParser {
     /** As milliseconds, these numbers would be in 1970, or far from the present with a time. */
     private static final Pattern COMPACT_DATE =
             Pattern.compile(
-                    "(?:(?:19|2[0-2])YMD(?:\\d{4}|\\d{6})?|YMD(?:\\d{6})?(?<!^[^12]\\d{11})|(?:DM|MD|[1-9]M|[1-9]D)(?:19|20)Y|(?:DM|MD)(?:19|20)Y(?:\\d{4}|\\d{6})|19[7-9]\\d|20(?!00)Y|(?:DM|MD)Y|(?:19|20)YM)(?:\\.0+)?"
+                    "(?:(?:19|2[0-2])YMD(?:\\d{4}|\\d{6})?|YMD(?:\\d{6})?(?<!^[^12]\\d{11})|(?:DM|MD|[1-9]M|[1-9]D)(?:19|20)Y|(?:DM|MD)(?:19|20)Y(?:\\d{4}|\\d{6})|19[7-9]\\d|20(?!00)Y|(?:DM|MD)Y|(?:19|20)YM|20YMD(?:[0-2]\\d|\\d{9})|20Y(?!000)[0-3]\\d\\d)(?:\\.0+)?"
                             .replace("Y", "\\d\\d")
                             .replace("M", "(?:0[1-9]|1[0-2])")
                             .replace("D", "(?:0[1-9]|[12]\\d|3[01])"));
@@ -98,7 +98,8 @@ final class TimestampParser {
     static final class Converter implements ITypeConverter<Long> {
         @Override
         public Long convert(String text) {
-            String problem = scaleProblemOf(text);
+            // Shorter numbers stay valid, because export has no option for the unit.
+            String problem = text.matches("20\\d{6,}") ? unitProblemOf(text) : scaleProblemOf(text);
             if (problem != null) {
                 throw new TypeConversionException(
                         "the time " + problem + "; write a time like " + TimeText.EXAMPLE);

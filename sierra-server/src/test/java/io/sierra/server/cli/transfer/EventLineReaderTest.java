@@ -42,6 +42,14 @@ final class EventLineReaderTest {
                     {                                               | not JSON: Unexpected end of the line: each event must be on a single line
                     {"payload_base64":"AAA                          | not JSON: Unexpected end of the line
                     {"payload":"é😀",x                              | not JSON: Unexpected character ('x' (code 120)): was expecting double-quote to start field name, column 17
+                    {"stream":"s","name":"n","timestamp":"31/02/2024"} | timestamp must be milliseconds since 1970 or a time like 2024-05-06T07:08:09Z, not 31/02/2024
+                    {"stream":"s","name":"n","timestamp":"31-Jan-24"} | timestamp 31-Jan-24 is ambiguous, because its year has two digits
+                    {"stream":"s","name":"n","timestamp":"1/31/24 14:05"} | timestamp 1/31/24 14:05 is ambiguous, because its year has two digits
+                    {"stream":"s","name":"n","timestamp":"01. 02. 2024"} | timestamp 01. 02. 2024 is ambiguous, because no date of the file, or no earlier date of a pipe,
+                    {"stream":"s","name":"n","timestamp":"Jan 12024"} | timestamp must be milliseconds
+                    {"stream":"s","name":"n","timestamp":"2024031"} | timestamp must be milliseconds since 1970, but 2024031 looks like a date
+                    {"stream":"s","name":"n","timestamp":"2024013114"} | timestamp must be milliseconds since 1970, but 2024013114 looks like a date
+                    {"stream":"s","name":"n","timestamp":"20240131140500123"} | timestamp must be milliseconds since 1970, but 20240131140500123 looks like a date
                     {"timestamp":{}}                                | timestamp must be a number or a string
                     {"stream":"s","name":"n","timestamp":1700000000} | timestamp must be milliseconds since 1970, but 1700000000 looks like seconds; specify the unit with --timestamps s
                     {"stream":"s","name":"n","timestamp":"1700000000.5"} | timestamp must be milliseconds since 1970, but 1700000000.5 looks like seconds
@@ -114,6 +122,22 @@ final class EventLineReaderTest {
         "14.11.2023, , 1699920000000",
         "14 Nov 2023, , 1699920000000",
         "14-NOV-2023, , 1699920000000",
+        "'14NOV2023', , 1699920000000",
+        "'2023-Nov-14', , 1699920000000",
+        "'Nov-14-2023', , 1699920000000",
+        "'Tuesday, November 14th, 2023', , 1699920000000",
+        "'14th November 2023', , 1699920000000",
+        "'14. 11. 2023', , 1699920000000",
+        "'2023. 11. 14.', , 1699920000000",
+        "'2023年11月14日', , 1699920000000",
+        "' 2023-11-14 ', , 1699920000000",
+        "'14\u00a0Nov  2023', , 1699920000000",
+        "'2023-11-14 22:13:20 utc', , 1700000000000",
+        "'2023-11-14 22:13:20,000 Z', , 1700000000000",
+        "'Tue, 14 Nov 2023 22:13:20 GMT', , 1700000000000",
+        "'Tue Nov 14 22:13:20 UTC 2023', , 1700000000000",
+        "'14/Nov/2023:23:13:20 +0100', , 1700000000000",
+        "'Nov 14, 2023 at 10:13:20 p.m. UTC', , 1700000000000",
         "'November 14, 2023', , 1699920000000",
         "11/14/2023 10:13:20 PM UTC, , 1700000000000",
         "11/14/2023 12:00 am +00:00, , 1699920000000",
