@@ -7,6 +7,7 @@ import io.sierra.server.cli.tool.CommandFailedException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -36,7 +37,7 @@ record CsvHeader(String above, String row) {
         CsvHeader found =
                 new CsvHeader(
                         head.split("(?<![^\r\n])" + Pattern.quote(row) + "(?![^\r\n])", 2)[0], row);
-        if (found.hasDataAbove(syntax)) {
+        if (found.hasDataAbove(head, syntax)) {
             throw new CommandFailedException(
                     "a row above the header in line %d looks like an event; move the header to the first line, or remove the rows above it"
                             .formatted(found.above.lines().count() + 1));
@@ -56,20 +57,37 @@ record CsvHeader(String above, String row) {
                 .orElseThrow();
     }
 
-    /** Returns true if a row above, other than a comment, has all columns, a stream and a name. */
-    private boolean hasDataAbove(LineSyntax syntax) {
+    /**
+     * Returns true if a row above has all columns, a stream and a name. If all rows below have a
+     * time, that row needs a time too.
+     */
+    private boolean hasDataAbove(String head, LineSyntax syntax) {
         List<String> fields = fields(syntax);
-        return above.replaceAll("\"[^\"]*\"", "quoted")
+        int time = fields.indexOf("timestamp");
+        Predicate<String[]> hasTime = cells -> time >= 0 && cells[time].matches("(?s).*\\d.*");
+        List<String[]> below =
+                eventsIn(head.substring(above.length() + row.length()), fields).toList();
+        boolean needsTime = !below.isEmpty() && below.stream().allMatch(hasTime);
+        return eventsIn(above, fields).anyMatch(cells -> !needsTime || hasTime.test(cells));
+    }
+
+    /** Omits comments, and prose, which unlike the header has a space after each separator. */
+    private Stream<String[]> eventsIn(String text, List<String> fields) {
+        String separator = String.valueOf(separator());
+        return text.replaceAll("\"[^\"]*\"", "0")
                 .lines()
-                .filter(line -> !line.startsWith("# "))
-                .map(line -> line.split("[" + separator() + "]", -1))
-                .anyMatch(cells ->
+                .filter(line -> !line.matches("(?s)(#+|--|//) .*"))
+                .filter(line ->
+                        row.contains(separator + " ")
+                                || line.replace(separator + " ", "").contains(separator))
+                .map(line -> line.split("[" + separator + "]", -1))
+                .filter(cells ->
                         cells.length >= fields.size()
                                 && !cells[fields.indexOf("stream")].isBlank()
                                 && !cells[fields.indexOf("name")].isBlank());
     }
 
-    private boolean hasRequiredColumns(LineSyntax syntax) {
+    boolean hasRequiredColumns(LineSyntax syntax) {
         return !row.replace("\"", "").matches("(?s)#.*:.*") // a comment that describes the columns
                 && fields(syntax).containsAll(List.of("stream", "name"));
     }

@@ -1,6 +1,7 @@
 package io.sierra.server.cli.transfer;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
@@ -41,6 +42,7 @@ final class CsvReader implements RecordReader {
     private boolean isAmbiguous;
 
     private final boolean isDetected;
+    private final String headerHint;
     private List<String> header = List.of();
     private List<String> columns = List.of();
     private boolean hasRows;
@@ -67,6 +69,10 @@ final class CsvReader implements RecordReader {
                     "skipped %d lines above the header in line %d"
                             .formatted(nextLineNumber - 1, nextLineNumber));
         }
+        headerHint =
+                found.hasRequiredColumns(syntax)
+                        ? ""
+                        : "; no row has the columns stream and name; select them with --map";
         String first = found.row();
         char separator = found.separator();
         isDetected = format == null;
@@ -149,8 +155,11 @@ final class CsvReader implements RecordReader {
         hasRows = true;
         if (row.size() != header.size()) {
             throw new BadLineException(
-                    "the row has %d values, but the header has the columns %s"
-                            .formatted(row.size(), header));
+                    "the row has %d values, but the header has the columns %s%s"
+                            .formatted(
+                                    row.size(),
+                                    new String(header.toString().getBytes(ISO_8859_1), UTF_8),
+                                    headerHint));
         }
         isAmbiguous |= isDetected && row.contains("\\N");
         if (isAmbiguous && !hasEscapes && row.stream().anyMatch(BACKSLASH.asPredicate())) {

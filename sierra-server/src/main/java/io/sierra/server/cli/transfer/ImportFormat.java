@@ -11,7 +11,8 @@ enum ImportFormat {
     /** CSV in which a backslash escapes the next character. */
     MYSQL;
 
-    private static final Pattern OBJECT_LINE = Pattern.compile("(?m)^[ \\[]*\\{ *\"[^\"]");
+    private static final Pattern OBJECT_LINE =
+            Pattern.compile("(?m)^[ \\[]*\\{ *\"[^\"]|^\\[\\s*\\{\\s*\"\\w");
     private static final Pattern ARRAY = Pattern.compile("\\[\\s*[{\\]](?![^\n]*(?<=])\\s*\n\\{)");
     private static final Pattern SEPARATOR = Pattern.compile("[,;\t|]");
 

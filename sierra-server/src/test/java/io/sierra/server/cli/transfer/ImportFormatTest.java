@@ -143,6 +143,12 @@ final class ImportFormatTest {
                 List.of(
                         "line 5: name has no value",
                         "# 27' größe, 客户\r\n\r\nA,B,C\r\nstream;name\r\ns;"),
+                List.of("the columns [stream, name, größe, 客户]", "stream,name,größe,客户\ns,N"),
+                List.of("no row has the columns stream and name; select", "Report\nid,type\ns,N"),
+                List.of("line 1: not JSON", "// May\n[\n {\n  'stream':'s',\n  'name':'N'\n }\n]"),
+                List.of("looks like an event", "a,N,'Jan 31, 2024'\nstream,name,timestamp\nz,N,1"),
+                List.of("looks like an event", "a,N,\nstream,name,timestamp\nz,N,"),
+                List.of("looks like an event", "a, N\nstream, name\nz, N"),
                 List.of("neither JSON nor CSV", "order-1,Placed"),
                 List.of("line 3: name has no value", "sep=;\nstream;name\ns;"),
                 List.of(
@@ -204,6 +210,30 @@ final class ImportFormatTest {
 
         assertThat(run.out()).startsWith("1 events in 1 streams, 0 invalid");
         assertThat(run.err()).contains("2 lines above the header in line 3");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "Größe, January 31, 2024",
+                "-- parts 1,2,3",
+                "// parts 1,2,3",
+                "Exported,2024-01-31,",
+                "客户,Event,Time"
+            })
+    void titleWithAsManyCellsAsTheHeader_isSkipped(String title) throws IOException {
+        CommandLineResult run = check(List.of(title + "\nstream,name,timestamp\ns,N,2024-01-31"));
+
+        assertThat(run.err()).contains("skipped 1 lines above the header");
+        assertThat(run.out()).startsWith("1 events in 1 streams, 0 invalid");
+    }
+
+    @Test
+    void unknownColumn_isIgnoredWithTheRecommendedOption() throws IOException {
+        String file = "stream,name,Remarks\ns,N,checked";
+
+        assertThat(check(List.of(file)).err()).contains("--map stream=stream");
+        assertThat(check(List.of(file, "--map", "stream=stream")).exitCode()).isZero();
     }
 
     @Test
