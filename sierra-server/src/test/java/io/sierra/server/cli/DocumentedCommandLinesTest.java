@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +47,7 @@ final class DocumentedCommandLinesTest {
     /** A command of another program that has options with the same names. */
     private static final Pattern OTHER_PROGRAM = Pattern.compile("\\baws [^`\n|;&)]*");
 
+    private static final Pattern CONTAINER_ARGUMENTS = Pattern.compile("args: \\[(.*)]");
     private static final Pattern END = Pattern.compile("(^| )[<>|&#].*|;.*|`.*");
     private static final Pattern WORD = Pattern.compile("(?:\"[^\"]*\"|'[^']*'|\\S)+");
     private static final Pattern PLACEHOLDER =
@@ -101,6 +103,7 @@ final class DocumentedCommandLinesTest {
                         "import - --address new:9090",
                         "cluster status --wait=60",
                         "cluster remove 2",
+                        "backup $(BACKUP_TARGET) --address sierradb:9090 --follow --keep-days 14",
                         "--config /etc/sierradb/sierra.toml",
                         "--format mysql",
                         "--bytea keep",
@@ -147,6 +150,13 @@ final class DocumentedCommandLinesTest {
 
         assertThat(run.exitCode()).isEqualTo(2);
         assertThat(run.err()).contains(message).doesNotContain("java.", "Exception");
+    }
+
+    @Test
+    void compactDate_isNoTimeOfAnExport() {
+        assertThat(errorOf(List.of("export", "--to-time", "20240131")))
+                .hasMessageContaining("a date without separators");
+        assertThat(errorOf(List.of("export", "--to-time", "10000"))).isNull();
     }
 
     @Test
@@ -220,6 +230,13 @@ final class DocumentedCommandLinesTest {
                         "config")) {
             for (Path file : filesIn(top, "(?!docs/examples/).*\\.(md|yml|yaml|toml|service)")) {
                 String text = Files.readString(file).replace("\\\n", " ");
+                text =
+                        CONTAINER_ARGUMENTS
+                                .matcher(text)
+                                .replaceAll(list ->
+                                        Matcher.quoteReplacement(
+                                                "sierradb "
+                                                        + list.group(1).replaceAll("[,\"]", "")));
                 texts.put(file.toString(), OTHER_PROGRAM.matcher(text).replaceAll(""));
             }
         }
