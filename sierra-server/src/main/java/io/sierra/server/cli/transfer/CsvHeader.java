@@ -18,7 +18,14 @@ record CsvHeader(String above, String row) {
      */
     static CsvHeader find(String head, LineSyntax syntax) {
         CsvHeader first = new CsvHeader("", head.stripLeading().lines().findFirst().orElse(""));
-        if (first.hasRequiredColumns(syntax)) {
+        CsvHeader second =
+                new CsvHeader(
+                        "",
+                        head.lines().filter(row -> !row.isBlank()).skip(1).findFirst().orElse(""));
+        boolean mayBeTitle =
+                second.hasRequiredColumns(syntax)
+                        && !second.fields(syntax).equals(first.fields(syntax));
+        if (first.hasRequiredColumns(syntax) && !mayBeTitle) {
             return first;
         }
         List<String> rows =

@@ -149,6 +149,10 @@ final class ImportFormatTest {
                 List.of("looks like an event", "a,N,'Jan 31, 2024'\nstream,name,timestamp\nz,N,1"),
                 List.of("looks like an event", "a,N,\nstream,name,timestamp\nz,N,"),
                 List.of("looks like an event", "a, N\nstream, name\nz, N"),
+                List.of(
+                        "several rows",
+                        "Events by day, stream, name\n\nstream,name,payload\ns,N,1",
+                        "--map=stream=stream"),
                 List.of("neither JSON nor CSV", "order-1,Placed"),
                 List.of("line 3: name has no value", "sep=;\nstream;name\ns;"),
                 List.of(
