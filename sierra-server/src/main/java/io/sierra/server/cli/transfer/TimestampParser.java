@@ -4,6 +4,8 @@ import io.sierra.server.text.TimeText;
 import java.math.BigDecimal;
 import java.time.ZoneId;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -24,7 +26,17 @@ final class TimestampParser {
     /** As milliseconds, these numbers would be in 1970, or far from the present with a time. */
     private static final Pattern COMPACT_DATE =
             Pattern.compile(
-                    "(?:(?:19|2[0-2])YMD(?:\\d{4}|\\d{6})?|YMD(?:\\d{6})?(?<!^[^12]\\d{11})|(?:DM|MD|[1-9]M|[1-9]D)(?:19|20)Y|(?:DM|MD)(?:19|20)Y(?:\\d{4}|\\d{6})|19[7-9]\\d|20(?!00)Y|(?:DM|MD)Y|(?:19|20)YM|20YMD(?:[0-2]\\d|\\d{9})|20Y(?!000)[0-3]\\d\\d)(?:\\.0+)?"
+                    Stream.of(
+                                    "(?:19|2[0-2])YMD(?:\\d{4}|\\d{6})?", // 20240131[1405[00]]
+                                    "20YMD(?:[0-2]\\d|\\d{9})", // with hours or milliseconds
+                                    "YMD(?:\\d{6})?(?<!^[^12]\\d{11})", // 240131[140500]
+                                    "(?:DM|MD)(?:19|20)Y(?:\\d{4}|\\d{6})?", // 31012024[1405[00]]
+                                    "[1-9](?:M|D)(?:19|20)Y", // without the leading zero
+                                    "(?:DM|MD)Y", // 310124
+                                    "19[7-9]\\d|20(?!00)Y", // 2024
+                                    "(?:19|20)YM", // 202401
+                                    "20Y(?!000)[0-3]\\d\\d") // 2024031, the day of the year
+                            .collect(Collectors.joining("|", "(?:", ")(?:\\.0+)?"))
                             .replace("Y", "\\d\\d")
                             .replace("M", "(?:0[1-9]|1[0-2])")
                             .replace("D", "(?:0[1-9]|[12]\\d|3[01])"));
