@@ -114,19 +114,46 @@ final class ErasureImporter {
     }
 
     /** Runs the queued erasures, reporting rejected ones; returns the number of events erased. */
-    long applyAll(ReconnectingClient link, BiConsumer<ImportBatch.Item, String> onRejected)
+    long applyAll(
+            ReconnectingClient link, ImportLog log, BiConsumer<ImportBatch.Item, String> onRejected)
             throws IOException {
         long events = 0;
+        long unchecked = 0;
         for (PendingErasure pending : erasures) {
+            StreamRef stream = new StreamRef(pending.stream(), pending.key());
+            if (versionMapping.isAmbiguous(
+                    stream,
+                    new VersionMapping.Range(pending.fromVersion(), pending.versions().last()))) {
+                onRejected.accept(
+                        pending.item(),
+                        "the file has different events with the versions to erase; erase the"
+                                + " intended events with EERASE, and add --skip-bad to complete the"
+                                + " import");
+                continue;
+            }
+            if (versionMapping.mayBeFromEarlierFile(stream, pending.fromVersion())) {
+                log.warn(
+                        pending.item().location()
+                                + ": events of earlier imports were not erased, because their"
+                                + " stream has other versions in this store; erase them with"
+                                + " EERASE");
+            }
             for (List<Object> command : commandsOf(pending, link)) {
                 RespValue reply = link.call(command, ImportBatch.rejections());
                 if (!(reply instanceof RespValue.Failed error)) {
-                    events += reply.asDictionary().number("events");
+                    long count = reply.asDictionary().number("events");
+                    events += count;
+                    unchecked += versionMapping.hasLinesOf(stream) ? 0 : count;
                 } else if (!isExpected(error, pending)) {
                     onRejected.accept(pending.item(), error.message());
                 }
             }
         }
+        log.warn(
+                unchecked,
+                "events were erased by version alone, because the file has no versions of their"
+                        + " streams' events. This is correct after a restore, but erases the wrong"
+                        + " events if an earlier import renumbered a stream");
         return events;
     }
 

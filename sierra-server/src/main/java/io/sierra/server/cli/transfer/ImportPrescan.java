@@ -3,6 +3,7 @@ package io.sierra.server.cli.transfer;
 import io.sierra.server.groups.PositionStreams;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.agrona.collections.Long2LongHashMap;
 
 /**
@@ -76,6 +77,10 @@ final class ImportPrescan {
     /** Returns true if snapshots or erasures in the file refer to versions of the stream. */
     boolean needsVersionsOf(StreamRef stream) {
         return hasSnapshotsOf(stream) || tombstones.erasesFrom(stream);
+    }
+
+    Stream<StreamRef> streamsWithSnapshots() {
+        return snapshots.stream();
     }
 
     boolean hasSnapshots() {

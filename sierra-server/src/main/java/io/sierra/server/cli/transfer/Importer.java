@@ -8,6 +8,7 @@ import io.sierra.server.text.internal.ControlCharacters;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -31,6 +32,7 @@ final class Importer implements AutoCloseable {
     private final ImportInput input;
     private final ImportPrescan prescan = new ImportPrescan();
     private final StreamEndGuard guard;
+    private final StreamOrderCheck streamOrder = new StreamOrderCheck();
     private final ReimportDetector reimports;
     private final SnapshotImporter snapshots;
     private final DeadlineImporter deadlines = new DeadlineImporter();
@@ -85,7 +87,7 @@ final class Importer implements AutoCloseable {
         this.order = new ImportOrderKeeper(link, keyRule, log);
         this.guard = new StreamEndGuard(options, prescan);
         this.reimports = new ReimportDetector(input.modifiedMillis());
-        this.snapshots = new SnapshotImporter(prescan, reimports, options.renumbers());
+        this.snapshots = new SnapshotImporter(prescan, reimports, options);
         this.selector = newSelector(log::warn);
     }
 
@@ -231,7 +233,7 @@ final class Importer implements AutoCloseable {
                 while ((released = snapshots.release(link)) != null) {
                     send(released);
                 }
-                erased = selector.erasureImporter().applyAll(link, this::onRejected);
+                erased = selector.erasureImporter().applyAll(link, log, this::onRejected);
                 importCheckpoints();
                 snapshots.report(log::warn);
                 deadlines.applyAll(link, this::onRejected);
@@ -241,6 +243,7 @@ final class Importer implements AutoCloseable {
         } finally {
             selector.report();
             deadlines.report(log::warn);
+            streamOrder.report(log);
             order.report(/* wasValidated= */ pipeVersions == null);
             if (pipeVersions != null) {
                 file.notes().forEach(log::warn);
@@ -371,11 +374,24 @@ final class Importer implements AutoCloseable {
         List<ImportBatch.Item> unknown = new ArrayList<>(order.number(items));
         unknown.removeIf(prescan::isStoredUnderOtherId);
         alreadyStored += items.size() - unknown.size();
+        IdentityHashMap<EventLine, Long> versions = new IdentityHashMap<>();
         ImportBatch batch =
                 new ImportBatch(
-                        unknown, order, this::onRejected, this::onStored, reimports::wasReached);
+                        unknown,
+                        order,
+                        this::onRejected,
+                        (line, version) -> {
+                            versions.put(line, version);
+                            onStored(line, version);
+                        },
+                        reimports::wasReached);
         try {
             sendAll(batch);
+            // Retries settle the lines in another order than that of the file.
+            for (ImportBatch.Item item : unknown) {
+                streamOrder.add(
+                        StreamRef.of(item.event()), versions.getOrDefault(item.event(), -1L));
+            }
         } finally {
             added += batch.added();
             log.warn(
@@ -401,7 +417,11 @@ final class Importer implements AutoCloseable {
     private void onStored(EventLine line, long version) {
         // The versions of other stores may start at 1.
         renumbered += version + (line.isExported() ? 0 : 1) < line.streamVersion() ? 1 : 0;
-        displaced += options.checksVersionOf(line) && version > line.streamVersion() ? 1 : 0;
+        boolean isCompared =
+                !options.ignoresVersions()
+                        && line.streamVersion() >= 0
+                        && !(line.isExported() && SystemStreamKind.of(line.stream()) != null);
+        displaced += isCompared && version > line.streamVersion() ? 1 : 0;
         guard.onStored(line, version);
         mapVersion(line, version);
     }

@@ -28,6 +28,10 @@ final class SnapshotImporter implements AutoCloseable {
     private final ImportPrescan prescan;
     private final ReimportDetector reimports;
     private final boolean renumbers;
+
+    /** With --skip-bad, a line that the server rejects shifts versions after the dry run. */
+    private final boolean defersAll;
+
     private final Set<StreamRef> expectedMismatches = new HashSet<>();
     private final VersionMapping versionMapping = new VersionMapping();
 
@@ -45,10 +49,11 @@ final class SnapshotImporter implements AutoCloseable {
     private @Nullable DiskBackedQueue deferred;
     private long skipped;
 
-    SnapshotImporter(ImportPrescan prescan, ReimportDetector reimports, boolean renumbers) {
+    SnapshotImporter(ImportPrescan prescan, ReimportDetector reimports, ImportOptions options) {
         this.prescan = prescan;
         this.reimports = reimports;
-        this.renumbers = renumbers;
+        this.renumbers = options.renumbers();
+        this.defersAll = options.skipsBad();
     }
 
     /** Records the dry run's mismatched streams; throws if any exist without --renumber. */
@@ -63,12 +68,13 @@ final class SnapshotImporter implements AutoCloseable {
     /** Defers the line and returns true if it is a snapshot whose version may not match. */
     boolean defer(ImportBatch.Item item) throws IOException {
         StreamRef stream = StreamRef.of(item.event());
-        if (expectedMismatches.contains(stream)) {
+        if (renumbers && prescan.hasSnapshotsOf(stream)) {
             versionMapping.expect(item.event());
         }
         SnapshotLine snapshot = SnapshotLine.of(item.event());
         if (snapshot == null
-                || (prescan.includes(item.location())
+                || (!defersAll
+                        && prescan.includes(item.location())
                         && !expectedMismatches.contains(snapshot.base()))) {
             return false;
         }
@@ -89,9 +95,7 @@ final class SnapshotImporter implements AutoCloseable {
         if (line.isRenumberedAs(version)) {
             renumbered.add(stream.hash());
         }
-        if (expectedMismatches.contains(stream)) {
-            versionMapping.record(line, version);
-        }
+        versionMapping.record(line, version);
     }
 
     /** Returns the next batch of deferred snapshots, possibly empty, or null at the end. */
@@ -170,6 +174,20 @@ final class SnapshotImporter implements AutoCloseable {
 
     /** Reports the snapshots that were not stored; throws if they needed --renumber. */
     void report(Consumer<String> warn) {
+        List<StreamRef> unchecked =
+                prescan.streamsWithSnapshots()
+                        .filter(stream ->
+                                renumbers
+                                        && !versionMapping.hasLinesOf(stream)
+                                        && !expectedMismatches.contains(stream))
+                        .toList();
+        if (!unchecked.isEmpty()) {
+            warn.accept(
+                    "the snapshots of these streams keep their versions, because the file has no"
+                        + " versions of their events. If an earlier import renumbered a stream, its"
+                        + " snapshots produce a wrong state and must be erased:"
+                            + StreamRef.list(unchecked));
+        }
         if (skipped > 0) {
             warn.accept(
                     "%,d snapshots were skipped: they cannot be adjusted to the versions in this store"

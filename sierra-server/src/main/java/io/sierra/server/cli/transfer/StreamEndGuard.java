@@ -19,7 +19,6 @@ final class StreamEndGuard {
     private static final long MAX_STREAMS = ImportValidator.TABLE_BYTES / 64;
 
     private final ImportOptions options;
-
     private final ImportPrescan prescan;
 
     /** By stream hash, the position of the next append; 0 for a stream without events. */
@@ -27,7 +26,6 @@ final class StreamEndGuard {
 
     StreamEndGuard(ImportOptions options, ImportPrescan prescan) {
         this.options = options;
-
         this.prescan = prescan;
     }
 

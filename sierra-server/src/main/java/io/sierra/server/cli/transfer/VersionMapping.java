@@ -22,6 +22,9 @@ final class VersionMapping {
     /** The runs of each stream, keyed by their first version in the file. */
     private final Map<StreamRef, NavigableMap<Long, ShiftedRun>> streams = new HashMap<>();
 
+    /** By stream, a range that includes every version that different events have in the file. */
+    private final Map<StreamRef, Range> ambiguous = new HashMap<>();
+
     /** Records that the file has this line, even if it will not be stored. */
     void expect(EventLine line) {
         if (line.streamVersion() >= 0) {
@@ -52,16 +55,46 @@ final class VersionMapping {
             runs.put(
                     before != null && extendsRun ? before.getKey() : old,
                     joinsNext ? runs.remove(old + 1) : new ShiftedRun(old, shift));
+        } else if (before.getValue().shift() != shift) {
+            ambiguous.merge(
+                    StreamRef.of(line),
+                    new Range(old, old),
+                    (range, _) ->
+                            new Range(Math.min(range.first(), old), Math.max(range.last(), old)));
         }
+    }
+
+    /** Returns true if a version in the range may refer to several events, as in merged streams. */
+    boolean isAmbiguous(StreamRef stream, Range old) {
+        Range range = ambiguous.get(stream);
+        return range != null && range.first() <= old.last() && old.first() <= range.last();
+    }
+
+    /** Returns true if the version precedes renumbered lines that follow other stored events. */
+    boolean mayBeFromEarlierFile(StreamRef stream, long old) {
+        NavigableMap<Long, ShiftedRun> runs = streams.get(stream);
+        return runs != null
+                && !runs.isEmpty()
+                && !isUnshifted(runs)
+                && old < runs.firstKey()
+                && runs.firstKey() + runs.firstEntry().getValue().shift() > 0;
+    }
+
+    private static boolean isUnshifted(NavigableMap<Long, ShiftedRun> runs) {
+        return runs.values().stream().allMatch(run -> run.shift() == 0);
     }
 
     /**
      * Maps the last version that a snapshot covers to the target store. Returns null if the
-     * imported events neither include that version nor directly follow it.
+     * imported events neither include that version nor directly follow it, or if the version is
+     * ambiguous.
      */
     @Nullable Long upTo(StreamRef stream, long old) {
         NavigableMap<Long, ShiftedRun> runs = streams.get(stream);
-        if (runs == null || runs.isEmpty() || old > runs.lastEntry().getValue().last()) {
+        if (runs == null
+                || runs.isEmpty()
+                || old > runs.lastEntry().getValue().last()
+                || isAmbiguous(stream, new Range(old, old))) {
             return null;
         }
         Map.Entry<Long, ShiftedRun> run = runs.floorEntry(old);
@@ -75,8 +108,7 @@ final class VersionMapping {
     /** Translates a range of versions in the file into ranges in the target store. */
     List<Range> of(StreamRef stream, Range old) {
         NavigableMap<Long, ShiftedRun> runs = streams.get(stream);
-        if (runs == null
-                || (!runs.isEmpty() && runs.values().stream().allMatch(run -> run.shift() == 0))) {
+        if (runs == null || (!runs.isEmpty() && isUnshifted(runs))) {
             return List.of(old);
         }
         List<Range> ranges = new ArrayList<>();
