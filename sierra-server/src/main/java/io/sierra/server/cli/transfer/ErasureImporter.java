@@ -13,7 +13,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
@@ -41,6 +43,9 @@ final class ErasureImporter {
     private final ImportTombstoneIndex tombstones;
     private final List<PendingErasure> erasures = new ArrayList<>();
     private final VersionMapping versionMapping = new VersionMapping();
+
+    /** By source partition, which distinguishes the streams that the target store merges. */
+    private final Map<Integer, VersionMapping> byPartition = new HashMap<>();
 
     ErasureImporter(ImportTombstoneIndex tombstones) {
         this.tombstones = tombstones;
@@ -88,11 +93,26 @@ final class ErasureImporter {
     /** Registers a line before it is stored or skipped. */
     void onRead(EventLine line) {
         versionMapping.expect(line);
+        partitionOf(line).expect(line);
     }
 
     /** Records the version that a line's event has in the target store. */
     void onStored(EventLine line, long version) {
         versionMapping.record(line, version);
+        partitionOf(line).record(line, version);
+    }
+
+    private VersionMapping partitionOf(EventLine line) {
+        return line.partitionId() < 0
+                ? versionMapping
+                : byPartition.computeIfAbsent(line.partitionId(), _ -> new VersionMapping());
+    }
+
+    private VersionMapping mappingOf(PendingErasure pending) {
+        VersionMapping own = partitionOf(pending.item().event());
+        return own.hasLinesOf(new StreamRef(pending.stream(), pending.key()))
+                ? own
+                : versionMapping;
     }
 
     private static long fromVersionOf(Erasure erasure, byte[] payload) throws BadLineException {
@@ -121,9 +141,11 @@ final class ErasureImporter {
         long unchecked = 0;
         for (PendingErasure pending : erasures) {
             StreamRef stream = new StreamRef(pending.stream(), pending.key());
-            if (versionMapping.isAmbiguous(
-                    stream,
-                    new VersionMapping.Range(pending.fromVersion(), pending.versions().last()))) {
+            if (mappingOf(pending)
+                    .isAmbiguous(
+                            stream,
+                            new VersionMapping.Range(
+                                    pending.fromVersion(), pending.versions().last()))) {
                 onRejected.accept(
                         pending.item(),
                         "the file has different events with the versions to erase; erase the"
@@ -131,7 +153,7 @@ final class ErasureImporter {
                                 + " import");
                 continue;
             }
-            if (versionMapping.mayBeFromEarlierFile(stream, pending.fromVersion())) {
+            if (mappingOf(pending).mayBeFromEarlierFile(stream, pending.fromVersion())) {
                 log.warn(
                         pending.item().location()
                                 + ": events of earlier imports were not erased, because their"
@@ -143,7 +165,7 @@ final class ErasureImporter {
                 if (!(reply instanceof RespValue.Failed error)) {
                     long count = reply.asDictionary().number("events");
                     events += count;
-                    unchecked += versionMapping.hasLinesOf(stream) ? 0 : count;
+                    unchecked += mappingOf(pending).hasLinesOf(stream) ? 0 : count;
                 } else if (!isExpected(error, pending)) {
                     onRejected.accept(pending.item(), error.message());
                 }
@@ -226,10 +248,10 @@ final class ErasureImporter {
         StreamRef stream = new StreamRef(pending.stream(), pending.key());
         VersionMapping.Range old = pending.versions();
         Long millis = pending.item().event().timestampMillis();
-        if (versionMapping.hasLinesOf(stream)
+        if (mappingOf(pending).hasLinesOf(stream)
                 || millis == null
                 || old.first() > tombstones.lastTrimmedVersion(stream)) {
-            return versionMapping.of(stream, old);
+            return mappingOf(pending).of(stream, old);
         }
         // The erased events were trimmed before the export. If the stream restarted at version 0 in
         // the target store, newer events now have those versions.
@@ -250,7 +272,7 @@ final class ErasureImporter {
                 Objects.requireNonNullElse(
                         pending.item().event().timestampMillis(), Long.MAX_VALUE);
         List<VersionMapping.Range> ranges = new ArrayList<>();
-        for (VersionMapping.Range range : versionMapping.of(stream, old)) {
+        for (VersionMapping.Range range : mappingOf(pending).of(stream, old)) {
             long last = lastVersionUntil(millis, stream, range, link);
             if (last >= range.first()) {
                 ranges.add(new VersionMapping.Range(range.first(), last));

@@ -103,6 +103,27 @@ final class ImportPartitionKeyTest {
     }
 
     @Test
+    void erasureInMergedStreamsOfAnOlderStore_sparesTheOtherStream() throws IOException {
+        String stream = "{merged}";
+        UUID oldKey = KeyRule.NAME.keyOf(StreamId.of(stream)).toUuid();
+        String fields =
+                "'partition_id':%d,'partition_sequence':%d,'stream_version':%2$d,'payload':'%s'";
+        Path file =
+                write(
+                        line(stream, oldKey, fields.formatted(1, 0, "a")),
+                        line(stream, oldKey, fields.formatted(1, 1, "b")),
+                        line(stream, keyOf(stream), fields.formatted(2, 1, "x")),
+                        line(stream, keyOf(stream), fields.formatted(2, 2, "y")),
+                        erasure(stream, 0).replace("'name'", "'partition_id':2,'name'"),
+                        erasure(stream, 1).replace("'name'", "'partition_id':2,'name'"));
+
+        CommandLineResult run = server.importFrom(file, "--erase");
+
+        assertThat(read(stream, keyOf(stream), "payload")).containsExactly("a", "b", "", "y");
+        assertThat(run.exitCode()).as(run.err()).isZero();
+    }
+
+    @Test
     void linesWithAndWithoutTheKey_keepTheirOrder() throws IOException {
         UUID key = keyOf("mixed");
 
