@@ -190,7 +190,7 @@ final class ImportBatch {
     private static void requireStored(Item item, ReconnectingClient link) throws IOException {
         if (isVersionConflict(ExistingEventIdProbe.probe(List.of(item.event()), link).getFirst())) {
             throw new CommandFailedException(
-                    "%s: another client appended to stream %s in the place of this line, and later lines are stored. Stop the other writers and import the file into an empty store, or repeat the import with --ignore-versions to append the line out of order"
+                    "%s: another client appended to stream %s in the place of this line, or this user may not read the stream, and later lines are stored. Stop the other writers or grant read access. Then import the file into an empty store, or repeat the import with --ignore-versions to append the line out of order"
                             .formatted(
                                     item.location(),
                                     ControlCharacters.escape(item.event().stream())));
