@@ -129,7 +129,8 @@ final class StreamAlignment {
         } else if (position >= 0) {
             positions = LongStream.of(position + 1 + newLines, position + own - version, 0);
         } else if (firstNew == null || firstNew.version < Math.max(end, file.base + 1)) {
-            positions = LongStream.of(own - 2, own - 1, own, 0, end - 1);
+            long beforeLast = firstNew == null && line.timestampMillis() != null ? end - 2 : -1;
+            positions = LongStream.of(own - 2, own - 1, own, 0, beforeLast, end - 1);
         } else if (line.timestampMillis() != null && line.timestampMillis() == lastMillis) {
             positions = LongStream.of(0, end - 1);
         } else {
@@ -275,7 +276,11 @@ final class StreamAlignment {
         if (last != null) {
             lastMillis = last.number("timestamp");
             Long millis = item.event().timestampMillis();
-            isNotNewer = millis != null && millis <= lastMillis;
+            // A file may begin within a run of events that share a millisecond.
+            isNotNewer =
+                    millis != null
+                            && millis <= lastMillis
+                            && hasDistinctTime(item.event(), events.get(end - 2));
             previewBytes = item.event().previewBytes();
             if (!isErased(last)) {
                 lastContentsHash = hashOf(last.text("event_name"), last.bytes("payload"));
