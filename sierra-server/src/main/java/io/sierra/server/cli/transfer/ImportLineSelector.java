@@ -6,7 +6,6 @@ import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.server.access.Access;
-import io.sierra.server.cli.tool.CommandFailedException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -75,7 +74,6 @@ final class ImportLineSelector {
         if (remapped.isDeadline()) {
             return new ImportBatch.Item(file.location(), remapped);
         }
-        requireKnownKey(file.location(), remapped);
         EventLine surviving = prescan.tombstones().apply(file.location(), remapped);
         if (surviving == null || surviving.isErased() != remapped.isErased()) {
             deleted++;
@@ -89,22 +87,6 @@ final class ImportLineSelector {
                         /* isAdjusted= */ false,
                         /* fraction= */ 0,
                         /* hasDerivedId= */ read.eventId() == null);
-    }
-
-    /** Throws if erasures or snapshots refer to a key that may or may not be the line's key. */
-    private void requireKnownKey(EventFile.Location location, EventLine line) {
-        if (keyRule != KeyRule.UNKNOWN || line.partitionKey() != null) {
-            return;
-        }
-        UUID key = StreamRef.of(line).keyBy(KeyRule.TAG).toUuid();
-        if ((options.erases() || options.renumbers())
-                && prescan.needsVersionsOf(new StreamRef(line.stream(), key))) {
-            throw new CommandFailedException(
-                    location
-                            + ": this user may not look up the default key of a stream with a tag;"
-                            + " add partition_key to the stream's lines, as in its erasures and"
-                            + " snapshots");
-        }
     }
 
     interface BatchHandler {

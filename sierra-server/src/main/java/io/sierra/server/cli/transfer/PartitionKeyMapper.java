@@ -35,10 +35,9 @@ final class PartitionKeyMapper {
                         List.of("ESVER", "{tag}", "PARTITION_KEY", new UUID(0, 0)),
                         "INVALIDARG",
                         "NOPERM");
-        if (reply instanceof RespValue.Failed error) {
-            return error.code().equals("INVALIDARG") ? KeyRule.TAG : KeyRule.UNKNOWN;
-        }
-        return KeyRule.NAME;
+        return reply instanceof RespValue.Failed error && error.code().equals("INVALIDARG")
+                ? KeyRule.TAG
+                : KeyRule.NAME;
     }
 
     PartitionKeyMapper(KeyRule keyRule) {

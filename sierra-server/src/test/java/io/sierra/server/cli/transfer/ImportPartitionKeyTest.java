@@ -151,25 +151,6 @@ final class ImportPartitionKeyTest {
         assertThat(server.payloads("trimmed")).containsExactly("b");
     }
 
-    @Test
-    void userWhoCannotDetectTheKeyRule_mustStateTheKeyOfATaggedStream() throws IOException {
-        String stream = "{restricted}";
-        UUID key = keyOf(stream);
-        try (RejectingProxy proxy =
-                new RejectingProxy(
-                        server.address(), "NOPERM no", command -> command.contains("{tag}"))) {
-            Path file = write(event(stream, 1, null), event(stream, 2, null), erasure(stream, 1));
-            CommandLineResult run = proxy.run(directory, "import", file.toString(), "--erase");
-            assertThat(run.exitCode()).isEqualTo(1);
-            assertThat(run.err()).contains("add partition_key");
-
-            file = write(event(stream, 1, key), event(stream, 2, key), erasure(stream, 1));
-            assertThat(proxy.run(directory, "import", file.toString(), "--erase").exitCode())
-                    .isZero();
-        }
-        assertThat(read(stream, key, "payload")).containsExactly("", "2");
-    }
-
     private static UUID keyOf(String stream) {
         return KeyRule.TAG.keyOf(StreamId.of(stream)).toUuid();
     }
