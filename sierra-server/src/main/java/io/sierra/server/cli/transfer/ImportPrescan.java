@@ -15,6 +15,7 @@ final class ImportPrescan {
     private final ImportTombstoneIndex tombstones = new ImportTombstoneIndex();
     private final Set<StreamRef> snapshots = new HashSet<>();
     private boolean hasCheckpoints;
+    private boolean hasExportedEvents;
     private long lines;
     private long lowestVersion = Long.MAX_VALUE;
 
@@ -29,6 +30,7 @@ final class ImportPrescan {
         if (event.streamVersion() >= 0 && !event.isExported()) {
             lowestVersion = Math.min(lowestVersion, event.streamVersion());
         }
+        hasExportedEvents |= ExportGapCheck.appliesTo(event);
         hasCheckpoints |= PositionStreams.hasPositions(event.stream(), event.name());
         SnapshotLine snapshot = SnapshotLine.of(event);
         if (snapshot != null) {
@@ -42,6 +44,10 @@ final class ImportPrescan {
 
     ImportTombstoneIndex tombstones() {
         return tombstones;
+    }
+
+    boolean hasExportedEvents() {
+        return hasExportedEvents;
     }
 
     boolean hasVersions() {

@@ -161,11 +161,8 @@ final class Importer implements AutoCloseable {
                         checkSize(event);
                     }
                 });
-        if (log.problems() == 0
-                && prescan.hasVersions()
-                && !options.ignoresVersions()
-                && !isEmpty) {
-            checkVersions(validator.streams());
+        if (log.problems() == 0 && !options.ignoresVersions() && !isEmpty) {
+            compareWithStore(validator.streams());
         }
         failed += log.problems();
         if (log.problems() > 0) {
@@ -190,6 +187,21 @@ final class Importer implements AutoCloseable {
         return true;
     }
 
+    private void compareWithStore(long streams) throws IOException {
+        if (prescan.hasVersions()) {
+            checkVersions(streams);
+        }
+        if (prescan.hasExportedEvents()) {
+            try (EventFile file = input.open()) {
+                newSelector(_ -> {})
+                        .forEachBatch(file, log, new ExportGapCheck(link, log)::compare);
+            }
+        }
+        if (log.problems() > 0) {
+            log.warn(StoreVersionCheck.REMEDY);
+        }
+    }
+
     private void checkVersions(long streams) throws IOException {
         var evidence = new StreamAlignment.Evidence(prescan.versionBase());
         int slices =
@@ -203,9 +215,6 @@ final class Importer implements AutoCloseable {
                         .forEachBatch(file, log, items -> check.compare(items, slice, slices));
                 check.report(file);
             }
-        }
-        if (log.problems() > 0) {
-            log.warn(StoreVersionCheck.REMEDY);
         }
     }
 

@@ -43,7 +43,7 @@ final class PartialImportTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"a c,a b c,acb", "b c,a b c,bca", "a c e,a b c d e,acebd", "5a 7c,5a 6b 7c,acb"})
+    @CsvSource({"a c,a b c,acb", "b c,a b c,bca", "a c e,a b c d e,acebd"})
     void lineThatIsStoredAfterLaterLines_isReported(String first, String second, String stored)
             throws IOException {
         load(events(first));
@@ -59,6 +59,28 @@ final class PartialImportTest {
         load(events(first));
 
         assertThat(load(events(second))).isEmpty();
+    }
+
+    @Test
+    void exportedLineThatWasSkipped_isAConflictOnceTheServerAcceptsIt() throws IOException {
+        Path file = write(events("5a 6b 7c"));
+        try (RejectingProxy proxy =
+                new RejectingProxy(
+                        server.address(), "INVALIDARG no", command -> command.contains("b"))) {
+            for (int run = 0; run < 2; run++) {
+                assertThat(proxy.run(directory, "import", file.toString(), "--skip-bad").exitCode())
+                        .isZero();
+            }
+        }
+
+        CommandLineResult run = server.importFrom(write(events("5a 6b 7c 8d")));
+
+        assertThat(run.exitCode()).isOne();
+        assertThat(run.err()).contains("line 3: version 6 of stream s", "--ignore-versions");
+        assertThat(server.payloads(STREAM)).containsExactly("a", "c");
+        assertThat(load(events("5a 6b 7c"), "--ignore-versions"))
+                .contains("not in the order of the file");
+        assertThat(server.payloads(STREAM)).containsExactly("a", "c", "b");
     }
 
     @Test
