@@ -7,7 +7,6 @@ import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
-import java.io.Writer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -141,7 +140,7 @@ final class ChunkedBuffer extends OutputStream {
     private boolean isDecodable() {
         try (InputStreamReader text =
                 new InputStreamReader(stream(), StandardCharsets.UTF_8.newDecoder())) {
-            text.transferTo(Writer.nullWriter());
+            var _ = text.skip(lengthBytes + 1L); // unlike transferTo, sizes its buffer to the line
             return true;
         } catch (CharacterCodingException _) {
             return false;

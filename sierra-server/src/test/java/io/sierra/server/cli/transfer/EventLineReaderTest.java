@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -186,6 +187,15 @@ final class EventLineReaderTest {
                         EventLineReader.read(
                                 ChunkedBuffer.of(line), syntax(null), _ -> {}, _ -> {}))
                 .withMessage("the line is not UTF-8");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 511, 20_000})
+    void truncatedLastCharacter_isNotUtf8(int precedingBytes) {
+        byte[] line = ("x".repeat(precedingBytes) + "客").getBytes(StandardCharsets.UTF_8);
+
+        assertThat(ChunkedBuffer.of(line).isUtf8()).isTrue();
+        assertThat(ChunkedBuffer.of(Arrays.copyOf(line, line.length - 1)).isUtf8()).isFalse();
     }
 
     @ParameterizedTest
