@@ -330,7 +330,7 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
             client.call("ACL", "SETUSER", "alice", "resetkeys");
             client.call("EAPPEND", "hidden", "E");
 
-            assertThat(alice.readToEnd()).doesNotContain("hidden");
+            assertThat(alice.readUntilKilled()).doesNotContain("hidden");
         }
     }
 

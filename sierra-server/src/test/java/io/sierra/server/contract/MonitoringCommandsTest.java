@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
-import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -230,11 +229,7 @@ class MonitoringCommandsTest extends AbstractServerTest<TestServer> {
     }
 
     private static void assertEnds(RespClient killed) throws IOException {
-        try {
-            assertThat(killed.readToEnd()).isEmpty();
-        } catch (EOFException _) {
-            // This exception also means that the connection is closed.
-        }
+        assertThat(killed.readUntilKilled()).isEmpty();
     }
 
     private static String array(String... elements) {

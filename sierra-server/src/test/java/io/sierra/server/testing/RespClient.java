@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 
 /** A RESP client that exposes raw frames, as strings with one character per byte. */
@@ -88,6 +89,17 @@ public final class RespClient implements AutoCloseable {
 
     public String readToEnd() throws IOException {
         return new String(in.readAllBytes(), StandardCharsets.ISO_8859_1);
+    }
+
+    /** Like {@link #readToEnd}, for a connection that the server may close with unread requests. */
+    public String readUntilKilled() throws IOException {
+        ByteArrayOutputStream received = new ByteArrayOutputStream();
+        try {
+            in.transferTo(received);
+        } catch (SocketException _) {
+            // TCP resets such a connection. A timeout is not a SocketException.
+        }
+        return received.toString(StandardCharsets.ISO_8859_1);
     }
 
     /** Resets the connection, as a crashed client does. */
