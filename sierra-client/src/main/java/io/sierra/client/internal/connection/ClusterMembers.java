@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * Decides whether the node behind a new connection belongs to the client's cluster. Thread-safe.
  *
  * <p>The first cluster that answers at a listed address is the client's cluster. Another cluster
- * replaces it, as after a restore, only by answering at a listed address once no other listed
- * address, and no open connection to that address, leads to the old cluster.
+ * replaces it, as after a restore, only by answering at a listed address of the old cluster, once
+ * no other listed address, and no open connection to that address, leads to the old cluster.
  */
 public final class ClusterMembers {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
@@ -107,7 +107,9 @@ public final class ClusterMembers {
         boolean isOwnClusterUp = listed.stream().anyMatch(other -> leadsToCluster(other, address));
         if (id.equals(before)) {
             foreign.values().removeIf(cluster::equals); // it has taken over one of our addresses
-        } else if (isOwnClusterUp && before == null && !cluster.isEmpty()) {
+        } else if ((isOwnClusterUp || !mayBeSuccessor(cluster))
+                && before == null
+                && !cluster.isEmpty()) {
             foreign.put(address, cluster);
             LOG.log(Level.WARNING, "not using {0}: {1}", address, rejection(cluster).getMessage());
         }
@@ -133,6 +135,12 @@ public final class ClusterMembers {
             ownAddresses.add(address);
             close(open -> true);
         }
+    }
+
+    /** An outage alone does not show that another cluster has replaced the client's cluster. */
+    private boolean mayBeSuccessor(String cluster) {
+        return STANDALONE.equals(id)
+                || ownAddresses.stream().map(clusters::get).anyMatch(cluster::equals);
     }
 
     private boolean isAnyOpen(Predicate<Admitted> filter) {

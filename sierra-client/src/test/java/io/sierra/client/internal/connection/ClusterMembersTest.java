@@ -53,6 +53,27 @@ final class ClusterMembersTest {
     }
 
     @Test
+    void otherClusterThatFirstAnswersDuringAnOutage_isRejected_untilItTakesAnOwnAddress()
+            throws IOException {
+        connect(FIRST, "production").close();
+        down.add(FIRST);
+
+        assertRejected(SECOND, "trial");
+        assertRejected(SECOND, "trial");
+
+        connect(FIRST, "trial");
+        connect(SECOND, "trial");
+    }
+
+    @Test
+    void standaloneServerThatIsGone_isReplacedByTheGrownCluster() throws IOException {
+        connect(FIRST, ClusterMembers.STANDALONE).close();
+        down.add(FIRST);
+
+        assertThat(connect(SECOND, "grown").isClosed()).isFalse();
+    }
+
+    @Test
     void fencedOrEmptyNode_doesNotDefineTheCluster() throws IOException {
         connect(FIRST, NO_CLUSTER_YET);
         assertRejected(DISCOVERED, NO_CLUSTER_YET);
