@@ -49,6 +49,9 @@ final class DateColumn {
 
     /** Returns the text unchanged if it has none of the known forms. */
     String toIso(String text) throws BadLineException {
+        if (text.chars().allMatch(Character::isDigit)) {
+            return text;
+        }
         Matcher date = YEAR_LAST.matcher(text);
         if (date.matches()) {
             int first = Integer.parseInt(date.group(1));

@@ -141,11 +141,10 @@ final class ErasureImporter {
         long unchecked = 0;
         for (PendingErasure pending : erasures) {
             StreamRef stream = new StreamRef(pending.stream(), pending.key());
-            if (mappingOf(pending)
-                    .isAmbiguous(
-                            stream,
-                            new VersionMapping.Range(
-                                    pending.fromVersion(), pending.versions().last()))) {
+            VersionMapping mapping = mappingOf(pending);
+            var requested =
+                    new VersionMapping.Range(pending.fromVersion(), pending.versions().last());
+            if (mapping.isAmbiguous(stream, requested)) {
                 onRejected.accept(
                         pending.item(),
                         "the file has different events with the versions to erase; erase the"
@@ -153,7 +152,7 @@ final class ErasureImporter {
                                 + " import");
                 continue;
             }
-            if (mappingOf(pending).mayBeFromEarlierFile(stream, pending.fromVersion())) {
+            if (mapping.mayBeFromEarlierFile(stream, pending.fromVersion())) {
                 log.warn(
                         pending.item().location()
                                 + ": events of earlier imports were not erased, because their"
@@ -165,7 +164,7 @@ final class ErasureImporter {
                 if (!(reply instanceof RespValue.Failed error)) {
                     long count = reply.asDictionary().number("events");
                     events += count;
-                    unchecked += mappingOf(pending).hasLinesOf(stream) ? 0 : count;
+                    unchecked += mapping.hasLinesOf(stream) ? 0 : count;
                 } else if (!isExpected(error, pending)) {
                     onRejected.accept(pending.item(), error.message());
                 }

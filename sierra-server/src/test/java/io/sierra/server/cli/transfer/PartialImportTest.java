@@ -143,6 +143,10 @@ final class PartialImportTest {
         assertThat(server.payloads(STREAM)).containsExactly("a", "x", "");
         assertThat(run.exitCode()).isOne();
         assertThat(run.err()).contains("line 5", "different events");
+
+        server.call("EERASE", STREAM, 1, 1);
+        assertThat(server.importFrom(file, "--erase", "--skip-bad").exitCode()).isZero();
+        assertThat(server.payloads(STREAM)).containsExactly("a", "", "");
     }
 
     @Test
