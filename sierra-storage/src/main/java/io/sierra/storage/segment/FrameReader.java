@@ -10,6 +10,8 @@ import io.sierra.storage.io.internal.FrameLayout;
 import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -18,8 +20,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A zero-copy flyweight over one frame at a time, with a cursor over the frame's events. Checksums
- * are verified on every move to a frame. Not thread-safe.
+ * A flyweight over one frame at a time, with a cursor over the frame's events. Checksums are
+ * verified on every move to a frame. The header and a small body are copied once, and then verified
+ * and parsed in the copy; a larger body is read in place. Not thread-safe.
  */
 public final class FrameReader {
     static final ValueLayout.OfInt INT =
@@ -30,6 +33,16 @@ public final class FrameReader {
     public static final int HEADER_BYTES = FrameLayout.HEADER_LENGTH;
 
     private static final int INITIAL_OFFSET_CAPACITY = 16;
+
+    /** For a longer frame, the copy would cost more than the cheaper accesses save. */
+    private static final int MAX_COPIED_BYTES = 2 << 10;
+
+    private static final VarHandle SHORTS =
+            MethodHandles.byteArrayViewVarHandle(short[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final VarHandle INTS =
+            MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final VarHandle LONGS =
+            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     /** The result of validating the bytes at an offset where a frame could start. */
     public enum Verdict {
@@ -56,10 +69,7 @@ public final class FrameReader {
     private String file;
     private MemorySegment data;
 
-    /**
-     * A buffer over {@link #data} from {@link #viewStart} on, which includes the current frame.
-     * Recovery reads many frames before JIT compilation, when a buffer is several times faster.
-     */
+    /** A buffer over {@link #data} from {@link #viewStart} on, which includes the current frame. */
     private ByteBuffer view;
 
     private long viewStart;
@@ -72,6 +82,22 @@ public final class FrameReader {
 
     /** True between {@link #moveToHeader} and {@link #verifyBody}. */
     private boolean isBodyUnverified;
+
+    /**
+     * The header, followed by the body if that is copied, or else by the current event's fixed
+     * fields.
+     */
+    private byte[] array = new byte[HEADER_BYTES + EventLayout.FIXED_LENGTH];
+
+    private boolean isBodyCopied;
+
+    /** The index of the current event's fixed fields in {@link #array}. */
+    private int eventInArray;
+
+    private int streamIdLengthBytes;
+    private int nameLengthBytes;
+    private int metadataLengthBytes;
+    private int payloadLengthBytes;
 
     private long frame;
     private int eventIndex;
@@ -222,12 +248,11 @@ public final class FrameReader {
     /** Moves to an offset and validates only the header; returns the frame length, or -1. */
     long lookAtHeader(long fileOffset) {
         seek(fileOffset);
-        fetch(frame, frame + FrameLayout.HEADER_LENGTH);
         boolean isValid =
                 frame + FrameLayout.HEADER_LENGTH <= data.byteSize()
-                        && intAt(frame + FrameLayout.MAGIC_OFFSET) == FrameLayout.MAGIC
-                        && headerChecksum() == intAt(frame + FrameLayout.HEADER_CHECKSUM_OFFSET)
-                        && FrameKind.ofCode(shortAt(frame + FrameLayout.KIND_OFFSET)) != null
+                        && intAt(FrameLayout.MAGIC_OFFSET) == FrameLayout.MAGIC
+                        && headerChecksum() == intAt(FrameLayout.HEADER_CHECKSUM_OFFSET)
+                        && FrameKind.ofCode(shortAt(FrameLayout.KIND_OFFSET)) != null
                         && lengthBytes() >= FrameLayout.HEADER_LENGTH;
         return isValid ? lengthBytes() : -1;
     }
@@ -265,11 +290,29 @@ public final class FrameReader {
     private void seek(long fileOffset) {
         frame = fileOffset - base;
         isBodyUnverified = false;
+        isBodyCopied = false;
         cachedEventCount = 0;
         rewindEvents();
-        if (frame < data.byteSize()
-                && (frame < viewStart || frame + FrameLayout.HEADER_LENGTH > viewEnd())) {
-            moveView(frame);
+        if (frame + HEADER_BYTES <= data.byteSize()) {
+            if (frame < viewStart || frame + HEADER_BYTES > viewEnd()) {
+                moveView(frame);
+            }
+            fetch(frame, frame + HEADER_BYTES);
+            array[FrameLayout.MAGIC_OFFSET] = 0; // an unreadable page leaves the previous header
+            copy(frame, HEADER_BYTES, array, 0);
+        }
+    }
+
+    /** Copies the body if it is small and stored whole. Its pages must have been fetched. */
+    private void copyBodyIfSmall() {
+        long length = lengthBytes();
+        if (!isBodyCopied && length <= MAX_COPIED_BYTES && frame + length <= data.byteSize()) {
+            if (array.length < length) {
+                array = Arrays.copyOf(array, (int) (length + length / 2));
+            }
+            copy(frame + HEADER_BYTES, (int) length - HEADER_BYTES, array, HEADER_BYTES);
+            isBodyCopied = true;
+            eventInArray = (int) (event - frame);
         }
     }
 
@@ -289,7 +332,7 @@ public final class FrameReader {
                 file,
                 fileOffset,
                 "checksum of the frame's body",
-                Integer.toHexString(intAt(frame + FrameLayout.BODY_CHECKSUM_OFFSET)),
+                Integer.toHexString(intAt(FrameLayout.BODY_CHECKSUM_OFFSET)),
                 Integer.toHexString(bodyChecksum()));
     }
 
@@ -312,7 +355,7 @@ public final class FrameReader {
                 file,
                 fileOffset,
                 "checksum of the frame's header",
-                Integer.toHexString(intAt(frame + FrameLayout.HEADER_CHECKSUM_OFFSET)),
+                Integer.toHexString(intAt(FrameLayout.HEADER_CHECKSUM_OFFSET)),
                 Integer.toHexString(headerChecksum()));
     }
 
@@ -331,20 +374,20 @@ public final class FrameReader {
     }
 
     public FrameKind kind() {
-        FrameKind kind = FrameKind.ofCode(shortAt(frame + FrameLayout.KIND_OFFSET));
+        FrameKind kind = FrameKind.ofCode(shortAt(FrameLayout.KIND_OFFSET));
         return Objects.requireNonNull(kind);
     }
 
     public int partitionId() {
-        return Short.toUnsignedInt(shortAt(frame + FrameLayout.PARTITION_ID_OFFSET));
+        return Short.toUnsignedInt(shortAt(FrameLayout.PARTITION_ID_OFFSET));
     }
 
     public int eventCount() {
-        return intAt(frame + FrameLayout.EVENT_COUNT_OFFSET);
+        return intAt(FrameLayout.EVENT_COUNT_OFFSET);
     }
 
     public long logIndex() {
-        return longAt(frame + FrameLayout.LOG_INDEX_OFFSET);
+        return longAt(FrameLayout.LOG_INDEX_OFFSET);
     }
 
     /** Returns the last log index that the frame covers; a lost or expired range has several. */
@@ -383,42 +426,42 @@ public final class FrameReader {
 
     /** Returns the term of the leader that created the entry. */
     public long term() {
-        return longAt(frame + FrameLayout.TERM_OFFSET);
+        return longAt(FrameLayout.TERM_OFFSET);
     }
 
     public long firstSequence() {
-        return longAt(frame + FrameLayout.FIRST_SEQUENCE_OFFSET);
+        return longAt(FrameLayout.FIRST_SEQUENCE_OFFSET);
     }
 
     /** Returns the digest of the partition's previous entry. */
     public int chain() {
-        return intAt(frame + FrameLayout.CHAIN_OFFSET);
+        return intAt(FrameLayout.CHAIN_OFFSET);
     }
 
     /** Returns the offset up to which the segment was durable when the frame was written. */
     public long durableEnd() {
-        return longAt(frame + FrameLayout.DURABLE_END_OFFSET);
+        return longAt(FrameLayout.DURABLE_END_OFFSET);
     }
 
     /** Returns the partition's watermark at the time the frame was written. */
     public long watermark() {
-        return longAt(frame + FrameLayout.WATERMARK_OFFSET);
+        return longAt(FrameLayout.WATERMARK_OFFSET);
     }
 
     public long transactionIdMostSignificantBits() {
-        return longAt(frame + FrameLayout.TRANSACTION_ID_OFFSET);
+        return longAt(FrameLayout.TRANSACTION_ID_OFFSET);
     }
 
     public long transactionIdLeastSignificantBits() {
-        return longAt(frame + FrameLayout.TRANSACTION_ID_OFFSET + Long.BYTES);
+        return longAt(FrameLayout.TRANSACTION_ID_OFFSET + Long.BYTES);
     }
 
     public long partitionKeyMostSignificantBits() {
-        return longAt(frame + FrameLayout.PARTITION_KEY_OFFSET);
+        return longAt(FrameLayout.PARTITION_KEY_OFFSET);
     }
 
     public long partitionKeyLeastSignificantBits() {
-        return longAt(frame + FrameLayout.PARTITION_KEY_OFFSET + Long.BYTES);
+        return longAt(FrameLayout.PARTITION_KEY_OFFSET + Long.BYTES);
     }
 
     public PartitionKey partitionKey() {
@@ -443,7 +486,7 @@ public final class FrameReader {
             return (int) partitionKeyMostSignificantBits();
         }
         if (kind() == FrameKind.ERASED) {
-            return intAt(frame + FrameLayout.SALT_OFFSET);
+            return intAt(FrameLayout.SALT_OFFSET);
         }
         requireVerifiedBody();
         long body = frame + FrameLayout.HEADER_LENGTH;
@@ -480,6 +523,7 @@ public final class FrameReader {
         segment = newSegment;
         wrapPart(part, fileOffset);
         seek(fileOffset);
+        copyBodyIfSmall();
     }
 
     /** For a checkpoint frame, returns the length of the uncommitted entries carried over. */
@@ -515,11 +559,11 @@ public final class FrameReader {
     }
 
     public int storedHeaderChecksum() {
-        return intAt(frame + FrameLayout.HEADER_CHECKSUM_OFFSET);
+        return intAt(FrameLayout.HEADER_CHECKSUM_OFFSET);
     }
 
     public int storedBodyChecksum() {
-        return intAt(frame + FrameLayout.BODY_CHECKSUM_OFFSET);
+        return intAt(FrameLayout.BODY_CHECKSUM_OFFSET);
     }
 
     /** Moves to the frame's next event; returns false if there is none. */
@@ -529,15 +573,24 @@ public final class FrameReader {
         }
         requireVerifiedBody();
         eventIndex++;
-        event = nextEvent;
-        nextEvent =
-                event
-                        + EventLayout.FIXED_LENGTH
-                        + streamIdLengthBytes()
-                        + nameLengthBytes()
-                        + metadataLengthBytes()
-                        + payloadLengthBytes();
+        parseEventAt(nextEvent);
         return true;
+    }
+
+    private void parseEventAt(long offset) {
+        event = offset;
+        if (isBodyCopied) {
+            eventInArray = (int) (offset - frame);
+        } else {
+            eventInArray = HEADER_BYTES;
+            copy(offset, EventLayout.FIXED_LENGTH, array, HEADER_BYTES);
+        }
+        streamIdLengthBytes =
+                Byte.toUnsignedInt(array[eventInArray + EventLayout.STREAM_ID_LENGTH_OFFSET]);
+        nameLengthBytes = Byte.toUnsignedInt(array[eventInArray + EventLayout.NAME_LENGTH_OFFSET]);
+        metadataLengthBytes = intAt(eventInArray + EventLayout.METADATA_LENGTH_OFFSET);
+        payloadLengthBytes = intAt(eventInArray + EventLayout.PAYLOAD_LENGTH_OFFSET);
+        nextEvent = metadataOffset() + metadataLengthBytes + payloadLengthBytes;
     }
 
     /** Moves before the frame's first event. */
@@ -596,8 +649,7 @@ public final class FrameReader {
             }
         }
         eventIndex = index;
-        event = frame + start;
-        nextEvent = frame + end;
+        parseEventAt(frame + start);
     }
 
     /** Returns the checksum of a range of the frame, whose pages must be readable. */
@@ -634,30 +686,30 @@ public final class FrameReader {
     }
 
     public long eventIdMostSignificantBits() {
-        return longAt(event + EventLayout.EVENT_ID_OFFSET);
+        return longAt(eventInArray + EventLayout.EVENT_ID_OFFSET);
     }
 
     public long eventIdLeastSignificantBits() {
-        return longAt(event + EventLayout.EVENT_ID_OFFSET + Long.BYTES);
+        return longAt(eventInArray + EventLayout.EVENT_ID_OFFSET + Long.BYTES);
     }
 
     public long streamVersion() {
-        return longAt(event + EventLayout.STREAM_VERSION_OFFSET);
+        return longAt(eventInArray + EventLayout.STREAM_VERSION_OFFSET);
     }
 
     /** Returns the event's timestamp in nanoseconds since the Unix epoch. */
     public long timestampNanos() {
-        return longAt(event + EventLayout.TIMESTAMP_OFFSET);
+        return longAt(eventInArray + EventLayout.TIMESTAMP_OFFSET);
     }
 
     /** Returns true if the event's metadata and payload have been erased. */
     public boolean isErased() {
-        return (shortAt(event + EventLayout.FLAGS_OFFSET) & EventLayout.ERASED) != 0;
+        return (shortAt(eventInArray + EventLayout.FLAGS_OFFSET) & EventLayout.ERASED) != 0;
     }
 
     /** Returns true if the event has expired, but remains because its frame has live events. */
     public boolean isExpired() {
-        return shortAt(event + EventLayout.FLAGS_OFFSET) == EventLayout.EXPIRED;
+        return shortAt(eventInArray + EventLayout.FLAGS_OFFSET) == EventLayout.EXPIRED;
     }
 
     /** Copies the stored bytes of the current event to {@code target}. */
@@ -671,23 +723,23 @@ public final class FrameReader {
 
     /** Returns true if the frame's digest covers a secret salt. */
     boolean hasSalt() {
-        return intAt(frame + FrameLayout.SALT_OFFSET) != 0;
+        return intAt(FrameLayout.SALT_OFFSET) != 0;
     }
 
     public int streamIdLengthBytes() {
-        return Byte.toUnsignedInt(byteAt(event + EventLayout.STREAM_ID_LENGTH_OFFSET));
+        return streamIdLengthBytes;
     }
 
     public int nameLengthBytes() {
-        return Byte.toUnsignedInt(byteAt(event + EventLayout.NAME_LENGTH_OFFSET));
+        return nameLengthBytes;
     }
 
     public int metadataLengthBytes() {
-        return intAt(event + EventLayout.METADATA_LENGTH_OFFSET);
+        return metadataLengthBytes;
     }
 
     public int payloadLengthBytes() {
-        return intAt(event + EventLayout.PAYLOAD_LENGTH_OFFSET);
+        return payloadLengthBytes;
     }
 
     public void copyStreamId(ByteBuffer target) {
@@ -781,26 +833,27 @@ public final class FrameReader {
 
     /** Returns the length of the frame's header and body, without alignment padding. */
     public long lengthBytes() {
-        return Integer.toUnsignedLong(intAt(frame + FrameLayout.LENGTH_OFFSET));
+        return Integer.toUnsignedLong(intAt(FrameLayout.LENGTH_OFFSET));
     }
 
     private int headerChecksum() {
-        requirePages(frame, frame + FrameLayout.HEADER_LENGTH);
-        checksum.startAt(segment, fileOffset());
-        addToChecksum(
-                frame + FrameLayout.BODY_CHECKSUM_OFFSET,
-                FrameLayout.HEADER_LENGTH - FrameLayout.BODY_CHECKSUM_OFFSET);
-        return checksum.value();
+        int start = FrameLayout.BODY_CHECKSUM_OFFSET;
+        return checksum.startAt(segment, fileOffset())
+                .add(array, start, HEADER_BYTES - start)
+                .value();
     }
 
     private int bodyChecksum() {
         long body = frame + FrameLayout.HEADER_LENGTH;
         long end = Math.min(frame + lengthBytes(), data.byteSize());
-        // The header's pages have already been fetched and checked.
+        // The header's pages have already been fetched.
         long nextPage = MappedPages.startOfPage(data, body);
         if (nextPage < end) {
             fetch(nextPage, end);
-            requirePages(nextPage, end);
+        }
+        copyBodyIfSmall();
+        if (!isBodyCopied) {
+            requirePages(frame, end);
         }
         checksum.startAt(segment, fileOffset());
         addToChecksum(body, end - body);
@@ -809,7 +862,11 @@ public final class FrameReader {
     }
 
     private void addToChecksum(long offset, long lengthBytes) {
-        checksum.add(view, (int) (offset - viewStart), (int) lengthBytes);
+        if (isBodyCopied) {
+            checksum.add(array, (int) (offset - frame), (int) lengthBytes);
+        } else {
+            checksum.add(view, (int) (offset - viewStart), (int) lengthBytes);
+        }
     }
 
     private void fetch(long start, long end) {
@@ -825,20 +882,16 @@ public final class FrameReader {
         }
     }
 
-    private byte byteAt(long offset) {
-        return view.get((int) (offset - viewStart));
+    private short shortAt(int index) {
+        return (short) SHORTS.get(array, index);
     }
 
-    private short shortAt(long offset) {
-        return view.getShort((int) (offset - viewStart));
+    private int intAt(int index) {
+        return (int) INTS.get(array, index);
     }
 
-    private int intAt(long offset) {
-        return view.getInt((int) (offset - viewStart));
-    }
-
-    private long longAt(long offset) {
-        return view.getLong((int) (offset - viewStart));
+    private long longAt(int index) {
+        return (long) LONGS.get(array, index);
     }
 
     private long streamIdOffset() {
@@ -850,13 +903,21 @@ public final class FrameReader {
     }
 
     private void copy(long offset, int lengthBytes, ByteBuffer target) {
+        if (isBodyCopied) {
+            target.put(array, (int) (offset - frame), lengthBytes);
+            return;
+        }
         int position = target.position();
         MemorySegment.copy(data, offset, MemorySegment.ofBuffer(target), 0, lengthBytes);
         target.position(position + lengthBytes);
     }
 
     private void copy(long offset, int lengthBytes, byte[] target, int index) {
-        MemorySegment.copy(data, ValueLayout.JAVA_BYTE, offset, target, index, lengthBytes);
+        if (isBodyCopied) {
+            System.arraycopy(array, (int) (offset - frame), target, index, lengthBytes);
+        } else {
+            view.get((int) (offset - viewStart), target, index, lengthBytes);
+        }
     }
 
     private byte[] copyOf(long offset, int lengthBytes) {
@@ -868,6 +929,10 @@ public final class FrameReader {
     private boolean equal(long offset, int lengthBytes, byte[] bytes) {
         if (lengthBytes != bytes.length) {
             return false;
+        }
+        if (isBodyCopied) {
+            int from = (int) (offset - frame);
+            return Arrays.equals(array, from, from + lengthBytes, bytes, 0, lengthBytes);
         }
         int start = (int) (offset - viewStart);
         for (int i = 0; i < lengthBytes; i++) {

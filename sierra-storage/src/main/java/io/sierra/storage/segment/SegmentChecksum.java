@@ -15,7 +15,7 @@ final class SegmentChecksum {
     /** Starts a checksum that is seeded with a segment and a file offset. */
     SegmentChecksum startAt(SegmentId segment, long fileOffset) {
         crc.reset();
-        seed.clear().putLong(segment.checksumSeed()).putLong(fileOffset);
+        seed.putLong(0, segment.checksumSeed()).putLong(Long.BYTES, fileOffset);
         crc.update(seed.array());
         return this;
     }

@@ -48,7 +48,9 @@ final class LargeFrameCacheTest {
     private @Nullable FrameDirectory lookUp(LargeFrameCache cache, int segmentNumber)
             throws IOException {
         SegmentId segment = new SegmentId(0, segmentNumber, 0);
-        return cache.directoryOf(new FrameReader(segment, "a frame", MemorySegment.ofArray(frame)));
+        FrameReader reader = new FrameReader(segment, "a frame", MemorySegment.NULL);
+        reader.standAt(segment, MemorySegment.ofArray(frame), 0);
+        return cache.directoryOf(reader);
     }
 
     @Test
