@@ -103,6 +103,9 @@ public enum SystemStreamKind {
 
     /** Returns the kind of a stream, or null for an application's stream. */
     public static @Nullable SystemStreamKind of(String stream) {
+        if (!stream.startsWith("$")) {
+            return null;
+        }
         for (SystemStreamKind kind : KINDS) {
             if (kind.isPrefix ? stream.startsWith(kind.id) : stream.equals(kind.id)) {
                 return kind;

@@ -1,5 +1,6 @@
 package io.sierra.server.connection;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.internal.StateBudget;
 import io.sierra.server.resp.RequestMemory;
@@ -58,6 +59,14 @@ public final class MemoryBudget {
     /** Returns true if over half the budget is used, so that deferrable work should wait. */
     boolean isLow() {
         return held.get() > connectionLimitBytes() / 2;
+    }
+
+    /**
+     * Returns true if optional work may hold more memory, which is within an eighth of the budget.
+     */
+    @Internal
+    public boolean hasSpare(long lengthBytes) {
+        return held.get() + lengthBytes <= connectionLimitBytes() / 8;
     }
 
     /** Returns the size from which metadata and payloads are streamed instead of copied. */

@@ -39,8 +39,8 @@ record EventHeader(
     }
 
     /** Returns the header of an event that the page delivers if it has room. */
-    static EventHeader ofSelected(EventView event, PageLimit limit) {
-        return create(event, /* isSelected= */ true, limit.escapeBytesOf(event));
+    static EventHeader ofSelected(EventView event, long escapeBytes) {
+        return create(event, /* isSelected= */ true, escapeBytes);
     }
 
     private static EventHeader create(EventView event, boolean isSelected, long extraBytes) {

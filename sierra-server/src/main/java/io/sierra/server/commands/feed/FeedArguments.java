@@ -336,10 +336,6 @@ final class FeedArguments {
     }
 
     EventFields fields() {
-        return fields;
-    }
-
-    boolean isJson() {
-        return isJson;
+        return isJson ? EventFields.JSON : fields;
     }
 }

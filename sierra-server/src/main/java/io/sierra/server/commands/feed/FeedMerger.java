@@ -7,16 +7,17 @@ import io.sierra.storage.read.internal.PartitionScan;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.stream.IntStream;
+import org.agrona.collections.Int2ObjectHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the events of one page by merging the partitions, a transaction at a time. It keeps event
- * headers and a bounded number of copies, so its memory does not depend on the size of the events.
+ * headers and a bounded number of encoded events, so its memory does not depend on the size of the
+ * events.
  */
 final class FeedMerger {
     /** A page ends after skipping this many events, which bounds the time that it takes. */
@@ -38,16 +39,23 @@ final class FeedMerger {
     private final List<FeedPage.Entry> events = new ArrayList<>();
 
     /** By partition id, the last event that the page has passed. */
-    private final Map<Integer, EventHeader> passed = new HashMap<>();
+    private final Int2ObjectHashMap<EventHeader> passed = new Int2ObjectHashMap<>();
 
-    private final CopyBudget copyBudget = new CopyBudget();
+    private final FeedEventEncoder encoder;
+    private final PriorityQueue<PartitionCursor> heads = new PriorityQueue<>(BY_TIME);
     private long bytes;
     private int skippedEvents;
     private long skippedBytes;
 
     private final PageGaps gaps;
 
-    FeedMerger(EventReader reader, EventFilter filter, PageLimit limit, FeedSession session) {
+    FeedMerger(
+            EventReader reader,
+            EventFilter filter,
+            PageLimit limit,
+            FeedSession session,
+            FeedEventEncoder encoder) {
+        this.encoder = encoder;
         this.reader = reader;
         this.filter = filter;
         this.limit = limit;
@@ -59,9 +67,10 @@ final class FeedMerger {
      * Returns the page after a token. Call only once.
      *
      * @param ends by partition id, the exclusive end to read up to
+     * @param prepared must have been read with the same filter, permissions and encoding
      */
-    FeedPage merge(FeedToken start, long[] ends) throws IOException {
-        PriorityQueue<PartitionCursor> heads = open(start, ends);
+    FeedPage merge(FeedToken start, long[] ends, PreparedPage prepared) throws IOException {
+        open(start, ends, prepared);
         boolean isFull = false;
         while (!isFull && !heads.isEmpty()) {
             PartitionCursor cursor = heads.remove();
@@ -73,7 +82,7 @@ final class FeedMerger {
                 heads.add(cursor);
                 break;
             }
-            requeue(cursor, heads);
+            requeue(cursor);
             isFull = skippedEvents >= MAX_SKIPPED_EVENTS || skippedBytes >= MAX_SKIPPED_BYTES;
         }
         FeedToken token = passed.isEmpty() ? start : start.copy();
@@ -84,35 +93,35 @@ final class FeedMerger {
         return new FeedPage(events, token, heads.isEmpty(), gaps.skipsExpired());
     }
 
-    private PriorityQueue<PartitionCursor> open(FeedToken start, long[] ends) throws IOException {
+    /** After {@link #merge}, returns the cursors that can prepare the next page, or null. */
+    @Nullable PreparedPage remainder() {
+        encoder.reset();
+        heads.forEach(cursor -> encoder.charge(cursor.bufferedBytes()));
+        return !heads.isEmpty() && encoder.hasRoom() && gaps.showsAllGaps()
+                ? new PreparedPage(heads)
+                : null;
+    }
+
+    private void open(FeedToken start, long[] ends, PreparedPage prepared) throws IOException {
         long[] next = start.next();
         int[] active = IntStream.range(0, next.length).filter(id -> next[id] < ends[id]).toArray();
         reader.prefetch(
                 IntStream.of(active).mapToObj(id -> PartitionScan.of(id, next[id], ends[id])),
                 limit.dividedBy(1).events(),
                 gaps.query());
-        PriorityQueue<PartitionCursor> heads = new PriorityQueue<>(BY_TIME);
         for (int id : active) {
             PageLimit share = limit.dividedBy(active.length);
             PartitionLookahead lookahead = session.lookahead(id);
-            requeue(
+            PartitionCursor cursor =
                     new PartitionCursor(
-                            id,
-                            next[id],
-                            ends[id],
-                            reader,
-                            filter,
-                            lookahead,
-                            share,
-                            copyBudget,
-                            gaps),
-                    heads);
+                            id, next[id], ends[id], reader, filter, lookahead, share, encoder,
+                            gaps);
+            prepared.handOverTo(cursor);
+            requeue(cursor);
         }
-        return heads;
     }
 
-    private void requeue(PartitionCursor cursor, PriorityQueue<PartitionCursor> heads)
-            throws IOException {
+    private void requeue(PartitionCursor cursor) throws IOException {
         if (cursor.updateSortTime()) {
             heads.add(cursor);
         } else {
@@ -161,7 +170,7 @@ final class FeedMerger {
         if (!events.isEmpty() && (events.size() >= limit.events() || bytes > limit.bytes())) {
             return false;
         }
-        events.add(new FeedPage.Entry(partitionId, event.sequence(), step.copy()));
+        events.add(new FeedPage.Entry(partitionId, event.sequence(), step.encoded()));
         return true;
     }
 }

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param skipsExpired true if the page passes a sequence whose application event has expired
  */
 record FeedPage(List<Entry> events, FeedToken token, boolean isCaughtUp, boolean skipsExpired) {
-    /** An event of the page, with its copy if the page has had room for that. */
-    record Entry(int partitionId, long sequence, @Nullable EventCopy copy) {}
+    /** An event of the page; {@code encoded} is null if the event must be read again. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record Entry(int partitionId, long sequence, byte @Nullable [] encoded) {}
 }

@@ -4,8 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.sierra.cluster.subscription.EventFilter;
-import io.sierra.server.commands.internal.EventJsonEncoder;
-import io.sierra.server.resp.EventReplies;
 import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.ReplyKey;
 import io.sierra.server.resp.RespVersion;
@@ -17,15 +15,14 @@ import io.sierra.storage.read.internal.SelectiveVisitor;
 import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.agrona.collections.IntArrayList;
 import org.agrona.collections.LongArrayList;
 
 /**
- * Encodes the reply to EFEED, as a map or as one JSON text. Unless the page has copies of all its
- * events, the encoder scans each partition once, and then interleaves the encoded events.
+ * Encodes the reply to EFEED, as a map or as one JSON text. For the events that the merge has not
+ * encoded, the encoder scans each partition once, and then interleaves all events.
  */
 final class FeedPageEncoder {
     private static final ReplyKey EVENTS = ReplyKey.of("events");
@@ -68,7 +65,7 @@ final class FeedPageEncoder {
             if (sequences.getLong(lengths.size()) == event.partitionSequence()) {
                 int before = encoded.bytes().writerIndex();
                 if (filter.matches(event)) { // an erasure since the merge changes the event name
-                    write(event, writer);
+                    FeedEventEncoder.write(event, fields, writer);
                     count++;
                 }
                 lengths.addInt(encoded.bytes().writerIndex() - before);
@@ -84,6 +81,15 @@ final class FeedPageEncoder {
         @Override
         public boolean onSkipped(long first, long end) {
             return true;
+        }
+
+        /** Moves the next event to the reply; returns false if that event was excluded. */
+        boolean moveNext(RespWriter reply) {
+            int length = lengths.getInt(moved++);
+            if (length > 0) {
+                reply.frames(encoded, length);
+            }
+            return length > 0;
         }
 
         /** Accounts for chosen events that compaction has removed since the merge. */
@@ -108,14 +114,13 @@ final class FeedPageEncoder {
     FeedPageEncoder(
             EventReader reader,
             EventFilter filter,
-            boolean isJson,
             EventFields fields,
             RespVersion version,
             ByteBufAllocator allocator,
             int longFromBytes) {
         this.reader = reader;
         this.filter = filter;
-        this.isJson = isJson;
+        this.isJson = fields.isJson();
         this.fields = fields;
         this.version = version;
         this.allocator = allocator;
@@ -133,11 +138,7 @@ final class FeedPageEncoder {
         Frames out = new Frames(allocator.buffer(0));
         try {
             RespWriter reply = new RespWriter(out, version, longFromBytes);
-            if (page.events().stream().allMatch(event -> event.copy() != null)) {
-                writeCopies(page, token, reply, out.bytes());
-            } else {
-                writeSections(page, ends, token, reply, out.bytes());
-            }
+            write(page, ends, token, reply, out.bytes());
             return out;
         } catch (IOException | RuntimeException | Error e) {
             out.release();
@@ -147,46 +148,21 @@ final class FeedPageEncoder {
         }
     }
 
-    private void writeCopies(FeedPage page, String token, RespWriter reply, ByteBuf out) {
-        List<EventCopy> copies =
-                page.events().stream().map(event -> Objects.requireNonNull(event.copy())).toList();
-        int capacity = EventHeader.FIXED_BYTES + token.length();
-        for (EventCopy copy : copies) {
-            capacity += EventHeader.FIXED_BYTES + copy.bytes().length;
-        }
-        count = copies.size();
-        if (!isJson) {
-            reply.reserve(capacity);
-            writeMap(page, token, reply, () -> copies.forEach(copy -> write(copy, reply)));
-            return;
-        }
-        Frames events = new Frames(allocator.buffer(capacity));
-        try {
-            RespWriter writer = new RespWriter(events, version, longFromBytes);
-            for (EventCopy copy : copies) {
-                if (events.bytes().isReadable()) {
-                    events.bytes().writeByte(',');
-                }
-                write(copy, writer);
-            }
-            reply.reserve(
-                    EventHeader.FIXED_BYTES + token.length() + events.bytes().readableBytes());
-            writeJson(page, token, events.lengthBytes(), out, () -> reply.frames(events));
-        } finally {
-            events.release();
-        }
-    }
-
-    private void writeSections(
-            FeedPage page, long[] ends, String token, RespWriter reply, ByteBuf out)
+    private void write(FeedPage page, long[] ends, String token, RespWriter reply, ByteBuf out)
             throws IOException {
-        for (FeedPage.Entry event : page.events()) {
-            sections.computeIfAbsent(event.partitionId(), _ -> new Section())
-                    .sequences
-                    .addLong(event.sequence());
-        }
-        int capacity = EventHeader.FIXED_BYTES + token.length() + page.events().size();
         long eventBytes = 0;
+        for (FeedPage.Entry event : page.events()) {
+            if (event.encoded() != null) {
+                eventBytes += event.encoded().length;
+                count++;
+            } else {
+                sections.computeIfAbsent(event.partitionId(), _ -> new Section())
+                        .sequences
+                        .addLong(event.sequence());
+            }
+        }
+        int capacity =
+                EventHeader.FIXED_BYTES + token.length() + page.events().size() + (int) eventBytes;
         for (Map.Entry<Integer, Section> section : sections.entrySet()) {
             section.getValue().read(section.getKey(), ends[section.getKey()]);
             capacity += section.getValue().encoded.bytes().readableBytes();
@@ -198,14 +174,6 @@ final class FeedPageEncoder {
             writeJson(page, token, eventBytes + commas, out, () -> moveEvents(page, reply, out));
         } else {
             writeMap(page, token, reply, () -> moveEvents(page, reply, out));
-        }
-    }
-
-    private void write(EventView event, RespWriter writer) {
-        if (isJson) {
-            writer.frames(EventJsonEncoder.ofThread().event(event, writer));
-        } else {
-            EventReplies.event(event, fields, writer);
         }
     }
 
@@ -242,15 +210,17 @@ final class FeedPageEncoder {
     private void moveEvents(FeedPage page, RespWriter reply, ByteBuf out) {
         boolean needsComma = false;
         for (FeedPage.Entry event : page.events()) {
-            Section section = Objects.requireNonNull(sections.get(event.partitionId()));
-            int length = section.lengths.getInt(section.moved++);
-            if (length > 0) {
-                if (needsComma) {
-                    out.writeByte(',');
-                }
-                reply.frames(section.encoded, length);
-                needsComma = isJson;
+            int start = out.writerIndex();
+            if (needsComma) {
+                out.writeByte(',');
             }
+            if (event.encoded() != null) {
+                out.writeBytes(event.encoded());
+            } else if (!Objects.requireNonNull(sections.get(event.partitionId())).moveNext(reply)) {
+                out.writerIndex(start);
+                continue;
+            }
+            needsComma = isJson;
         }
     }
 }

@@ -3,10 +3,12 @@ package io.sierra.server.commands.feed;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.internal.FeedToken;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.access.Account;
 import io.sierra.server.commands.Client;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.internal.NamedPollers;
 import io.sierra.server.internal.PollerStatus;
+import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.util.stream.IntStream;
@@ -26,13 +28,32 @@ final class FeedPoll extends FeedReply {
 
     private boolean hasSkippedExpired;
     private int sentEvents;
+    private final @Nullable Account account;
+    private final FeedSession.View view;
+    private final boolean hasTakenPage;
+    private PreparedPage prepared;
+    private @Nullable PreparedPage next;
 
     FeedPoll(FeedArguments arguments, Client client) {
         super(arguments, client);
         this.start = new FeedStart(arguments, node, session);
+        this.account = client.access().account();
+        this.view = currentView(); // before the filter, which may already reflect a change
         this.filter = arguments.withErasures(client.access().seen(arguments.filter()), client);
         this.pollers = client.frontEnd().metrics().pollers().named();
         this.origin = arguments.name() == null ? null : originOf(client.connection());
+
+        this.prepared = session.takePrepared(view);
+        this.hasTakenPage = !prepared.equals(PreparedPage.NONE);
+    }
+
+    private FeedSession.View currentView() {
+        return new FeedSession.View(
+                arguments.groupFilter(),
+                arguments.filterOptions(),
+                arguments.fields(),
+                version(),
+                account == null ? null : account.user());
     }
 
     @Override
@@ -81,7 +102,10 @@ final class FeedPoll extends FeedReply {
         if (ends == null) {
             return Outcome.UNFINISHED;
         }
-        FeedPage page = new FeedMerger(reader, filter, limit, session).merge(after, ends);
+        FeedMerger merger = newMerger(reader, filter, limit);
+        boolean isUsable = hasTakenPage && view.isSameAs(currentView());
+        FeedPage page = merger.merge(after, ends, isUsable ? prepared : PreparedPage.NONE);
+        prepared = PreparedPage.NONE;
         boolean skipsExpired = hasSkippedExpired || page.skipsExpired();
         if (page.events().isEmpty()) {
             token = page.token();
@@ -93,9 +117,44 @@ final class FeedPoll extends FeedReply {
         }
         FeedPage whole = new FeedPage(page.events(), page.token(), page.isCaughtUp(), skipsExpired);
         encode(reader, filter, whole, ends, arguments.withFilterVersion(page.token().encode()));
+        next = !page.isCaughtUp() && shouldPrepare(reader) ? merger.remainder() : null;
         session.onReply(page.token());
         sentEvents = page.events().size();
         return Outcome.DONE;
+    }
+
+    /**
+     * Returns true if this request has continued the connection's last page, all partitions are
+     * local, and memory is plentiful. A client that alternates between connections would never use
+     * a prepared page.
+     */
+    private boolean shouldPrepare(EventReader reader) {
+        return IntStream.range(0, start.token().partitionCount())
+                        .allMatch(id -> session.isVerified(start.token(), id) && reader.isNear(id))
+                && memory.hasSpare(Share.EVENTS_PER_FEED_PAGE.bytes());
+    }
+
+    @Override
+    public void onWaiting() {
+        super.onWaiting();
+        if (hasTakenPage) {
+            prepared = PreparedPage.NONE;
+            connection().resumeAfter(session::releaseTaken);
+        }
+    }
+
+    @Override
+    public void onEnd() {
+        super.onEnd();
+        if (next != null) {
+            next.readAhead();
+        }
+    }
+
+    @Override
+    protected void onDone() {
+        session.keepPrepared(next, view, connection());
+        super.onDone();
     }
 
     @Override

@@ -29,7 +29,7 @@ abstract class FeedReply extends PollReply implements RepeatedRead {
     final Node node;
     final FeedSession session;
     final PageLimit limit;
-    private final MemoryBudget memory;
+    final MemoryBudget memory;
 
     private @Nullable Frames result;
     private @Nullable String error;
@@ -45,11 +45,7 @@ abstract class FeedReply extends PollReply implements RepeatedRead {
         this.node = client.node();
         this.memory = client.frontEnd().memory();
         this.session = FeedSession.of(client);
-        this.limit =
-                new PageLimit(
-                        arguments.count(),
-                        client.frontEnd().options().pageBytes(),
-                        arguments.isJson());
+        this.limit = new PageLimit(arguments.count(), client.frontEnd().options().pageBytes());
     }
 
     /**
@@ -98,6 +94,11 @@ abstract class FeedReply extends PollReply implements RepeatedRead {
         return true;
     }
 
+    final FeedMerger newMerger(EventReader reader, EventFilter filter, PageLimit size) {
+        return new FeedMerger(
+                reader, filter, size, session, new FeedEventEncoder(arguments.fields(), version()));
+    }
+
     /** Makes a page the reply. */
     final void encode(
             EventReader reader, EventFilter filter, FeedPage page, long[] ends, String token)
@@ -107,7 +108,6 @@ abstract class FeedReply extends PollReply implements RepeatedRead {
                 new FeedPageEncoder(
                         reader,
                         filter,
-                        arguments.isJson(),
                         arguments.fields(),
                         version(),
                         connection().allocator(),
@@ -149,12 +149,12 @@ abstract class FeedReply extends PollReply implements RepeatedRead {
     }
 
     @Override
-    public final void onWaiting() {
+    public void onWaiting() {
         setBlocked(true);
     }
 
     @Override
-    public final void onEnd() {
+    public void onEnd() {
         onFinished();
         if (error != null) {
             discardPage();
@@ -181,7 +181,7 @@ abstract class FeedReply extends PollReply implements RepeatedRead {
     }
 
     @Override
-    protected final void onDone() {
+    protected void onDone() {
         session.measure();
         super.onDone();
     }

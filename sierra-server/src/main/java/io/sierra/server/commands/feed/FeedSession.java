@@ -2,10 +2,19 @@ package io.sierra.server.commands.feed;
 
 import io.sierra.protocol.internal.FeedToken;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.internal.ClientState;
+import io.sierra.server.connection.ClientConnection;
+import io.sierra.server.groups.Group;
+import io.sierra.server.groups.internal.FilterOptions;
+import io.sierra.server.resp.RespVersion;
+import io.sierra.server.resp.internal.EventFields;
+import io.sierra.storage.internal.HeapPlan.Share;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +25,25 @@ final class FeedSession implements ClientState {
     private static final int TOKEN_BYTES_PER_PARTITION = Long.BYTES + Integer.BYTES;
     private static final int LOOKAHEAD_BYTES = 250;
 
+    /** A consumer that takes longer for a page gains nothing noticeable from the preparation. */
+    private static final long PREPARED_SECONDS = 2;
+
+    /** All that decides which events a request receives, and in which form. */
+    record View(
+            Group.Filter filter,
+            FilterOptions options,
+            EventFields fields,
+            RespVersion version,
+            @Nullable User user) {
+        /** Compares users by identity, because permissions may have changed and changed back. */
+        @SuppressWarnings("ReferenceEquality")
+        boolean isSameAs(View other) {
+            return user == other.user && equals(other);
+        }
+    }
+
+    private record Prepared(PreparedPage page, View view, Future<?> expiry) {}
+
     /** By partition id; only partitions with a backlog have an entry. */
     private final Map<Integer, PartitionLookahead> lookaheads = new HashMap<>();
 
@@ -24,8 +52,12 @@ final class FeedSession implements ClientState {
 
     private @Nullable FeedToken lastToken;
 
-    /** Confined to the event loop. */
+    // Confined to the event loop.
     private long heldBytes;
+    private @Nullable Prepared prepared;
+
+    /** True while the current poll may hold a prepared page. */
+    private boolean isTaken;
 
     static FeedSession of(Client client) {
         return client.state(Kind.FEED, FeedSession.class, _ -> new FeedSession());
@@ -62,8 +94,46 @@ final class FeedSession implements ClientState {
         lookaheads.remove(partitionId);
     }
 
+    /** Keeps a page for the next request, for a limited time. Called on the event loop. */
+    void keepPrepared(@Nullable PreparedPage page, View view, ClientConnection connection) {
+        if (page != null) {
+            Runnable expire = () -> connection.resumeAfter(this::dropPrepared);
+            prepared =
+                    new Prepared(
+                            page,
+                            view,
+                            connection
+                                    .eventLoop()
+                                    .schedule(expire, PREPARED_SECONDS, TimeUnit.SECONDS));
+        }
+    }
+
+    /** Removes the prepared page, and returns it if it suits the view. Called on the event loop. */
+    PreparedPage takePrepared(View view) {
+        PreparedPage page =
+                prepared != null && prepared.view.isSameAs(view)
+                        ? prepared.page
+                        : PreparedPage.NONE;
+        isTaken = prepared != null;
+        dropPrepared();
+        return page;
+    }
+
+    /** Called on the event loop when the poll no longer holds the page that it took. */
+    void releaseTaken() {
+        isTaken = false;
+    }
+
+    private void dropPrepared() {
+        if (prepared != null) {
+            prepared.expiry.cancel(false);
+            prepared = null;
+        }
+    }
+
     /** Updates {@link #heldBytes}. Called on the event loop after a poll has completed. */
     void measure() {
+        releaseTaken();
         FeedToken last = lastToken;
         heldBytes =
                 (long) LOOKAHEAD_BYTES * (lookaheads.size() + detectors.size())
@@ -72,7 +142,7 @@ final class FeedSession implements ClientState {
 
     @Override
     public long heldBytes() {
-        return heldBytes;
+        return heldBytes + (prepared == null && !isTaken ? 0 : Share.EVENTS_PER_FEED_PAGE.bytes());
     }
 
     @Override
@@ -81,5 +151,7 @@ final class FeedSession implements ClientState {
     }
 
     @Override
-    public void end(@Nullable Failure reason) {}
+    public void end(@Nullable Failure reason) {
+        dropPrepared();
+    }
 }

@@ -187,8 +187,8 @@ final class GroupPoll extends FeedReply {
         boolean hasSuspects = partitionIds.stream().anyMatch(assignment::hasSuspects);
         PageLimit size = hasSuspects ? limit.withEvents(1) : limit;
         // Retries for an unreachable partition would stall the member's other partitions.
-        return new FeedMerger(reader.withoutRetries(), filterOf(assignment), size, session)
-                .merge(assignment.start(ends.length), ends);
+        return newMerger(reader.withoutRetries(), filterOf(assignment), size)
+                .merge(assignment.start(ends.length), ends, PreparedPage.NONE);
     }
 
     private EventFilter filterOf(MemberAssignment assignment) {

@@ -43,6 +43,11 @@ final class PageGaps {
         return skipsExpired ? withoutGaps : withGaps;
     }
 
+    /** Returns true if no read has skipped a gap, so that the reads also suit the next page. */
+    boolean showsAllGaps() {
+        return query().equals(withGaps);
+    }
+
     /** Returns the part of the query that decides the order of the page. */
     IndexQuery orderQuery() {
         return withoutGaps;

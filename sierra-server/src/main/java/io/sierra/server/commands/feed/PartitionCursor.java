@@ -1,18 +1,24 @@
 package io.sierra.server.commands.feed;
 
 import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.SharedThreads;
 import io.sierra.storage.read.internal.SelectiveVisitor;
 import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the event headers of one partition in batches, for one page. */
+/** Reads and encodes the events of one partition in batches, for one page. */
 final class PartitionCursor implements SelectiveVisitor {
     private static final int MIN_BATCH = 2;
     private static final int MAX_BATCH = 1_024;
+
+    /** The heap that a {@link Step} takes without its encoded event. */
+    private static final int STEP_BYTES = 128;
 
     private final int partitionId;
     private final long end;
@@ -23,22 +29,30 @@ final class PartitionCursor implements SelectiveVisitor {
     /** The partition's share of a page, which is the size of the first batch. */
     private final PageLimit share;
 
-    private final CopyBudget copyBudget;
+    private final FeedEventEncoder encoder;
     private final PageGaps pageGaps;
-    private final ArrayDeque<Step> buffer = new ArrayDeque<>();
+    private ArrayDeque<Step> buffer = new ArrayDeque<>();
+    private long bufferedBytes;
+    private int passedCount;
+    private long passedBytes;
 
     /**
      * An event, and what lies between the previous event and this event.
      *
-     * @param copy null if the event is not selected, or must be read again
+     * @param encoded null if the event is not selected, or must be read again
      * @param gaps the sequences without an event; null if there are none
      * @param followsSkip true if the index has skipped sequences
      */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     record Step(
             EventHeader header,
-            @Nullable EventCopy copy,
+            byte @Nullable [] encoded,
             PageGaps.@Nullable Range gaps,
-            boolean followsSkip) {}
+            boolean followsSkip) {
+        int heapBytes() {
+            return STEP_BYTES + (encoded == null ? 0 : encoded.length);
+        }
+    }
 
     // What the read has passed since the last event in the buffer.
     private PageGaps.@Nullable Range gaps;
@@ -66,7 +80,7 @@ final class PartitionCursor implements SelectiveVisitor {
             EventFilter filter,
             PartitionLookahead lookahead,
             PageLimit share,
-            CopyBudget copyBudget,
+            FeedEventEncoder encoder,
             PageGaps pageGaps) {
         this.pageGaps = pageGaps;
         this.partitionId = partitionId;
@@ -77,11 +91,15 @@ final class PartitionCursor implements SelectiveVisitor {
         this.filter = filter;
         this.lookahead = lookahead;
         this.share = share;
-        this.copyBudget = copyBudget;
+        this.encoder = encoder;
     }
 
     int partitionId() {
         return partitionId;
+    }
+
+    long bufferedBytes() {
+        return bufferedBytes;
     }
 
     @Nullable EventHeader last() {
@@ -120,24 +138,86 @@ final class PartitionCursor implements SelectiveVisitor {
     /** Returns the next event without passing it, or null at the end. */
     @Nullable Step peek() throws IOException {
         if (buffer.isEmpty() && unread < end) {
-            long count = readCount == 0 ? share.events() + 1 : readCount / 4;
-            batchBytes = 0;
-            long batchEnd = unread;
-            boolean hasMore =
-                    reader.scanPartition(
-                            partitionId,
-                            unread,
-                            end - 1,
-                            reader.isPrefetched(partitionId, unread)
-                                    ? 1
-                                    : Math.clamp(count, MIN_BATCH, MAX_BATCH),
-                            end,
-                            this);
-            if (!hasMore || unread == batchEnd) {
-                unread = end;
-            }
+            read(readCount == 0 ? share.events() + 1 : readCount / 4);
         }
         return buffer.peek();
+    }
+
+    private void read(long count) throws IOException {
+        batchBytes = 0;
+        long batchEnd = unread;
+        long limit =
+                reader.isPrefetched(partitionId, unread)
+                        ? 1
+                        : Math.clamp(count, MIN_BATCH, MAX_BATCH);
+        if (!reader.scanPartition(partitionId, unread, end - 1, limit, end, this)
+                || unread == batchEnd) {
+            unread = end;
+        }
+    }
+
+    /** After this cursor's page, reads the events that the next page will probably need. */
+    void readAhead() {
+        readAheadLike(this);
+    }
+
+    /** Fills the buffer with somewhat more than a cursor's page has taken from the partition. */
+    private void readAheadLike(PartitionCursor model) {
+        int wanted = model.passedCount + model.passedCount / 4 + MIN_BATCH;
+        long leftBytes = model.passedBytes + model.passedBytes / 4;
+        try {
+            while (buffer.size() < wanted
+                    && leftBytes > 0
+                    && unread < end
+                    && encoder.hasRoom()
+                    && reader.isNear(partitionId)) {
+                SharedThreads.call(() -> {
+                    read(wanted - buffer.size());
+                    return null;
+                });
+                leftBytes -= batchBytes;
+            }
+        } catch (IOException | RuntimeException _) {
+            // Only a page that needs these events may fail, or wait for cold storage.
+            buffer.clear();
+            encoder.charge(-bufferedBytes);
+            bufferedBytes = 0;
+            restartAfterBuffer();
+        }
+    }
+
+    /** Takes over the buffer of the previous page's cursor, unless a new read could differ. */
+    void continueFrom(PartitionCursor previous) {
+        if (previous.position == position
+                && previous.end <= end
+                && reader.isNear(partitionId)
+                && !mayHaveTombstonesFrom(previous.end)) {
+            buffer = previous.buffer;
+            bufferedBytes = previous.bufferedBytes;
+            encoder.charge(bufferedBytes);
+            restartAfterBuffer();
+            readAheadLike(previous); // if the request has overtaken the preparation
+        }
+    }
+
+    private void restartAfterBuffer() {
+        readCount = buffer.size();
+        unread = buffer.isEmpty() ? position : buffer.getLast().header().sequence() + 1;
+        gaps = null;
+        hasSkipped = false;
+    }
+
+    /** Only a tombstone in the same partition changes what a read returns for a committed event. */
+    private boolean mayHaveTombstonesFrom(long sequence) {
+        PartitionKey key = Erasure.keyOf(partitionId);
+        try {
+            return sequence < end
+                    && SharedThreads.call(() ->
+                            reader.streamVersion(Erasure.STREAM, key, sequence)
+                                    != reader.streamVersion(Erasure.STREAM, key, end));
+        } catch (IOException _) {
+            return true;
+        }
     }
 
     @Override
@@ -161,14 +241,17 @@ final class PartitionCursor implements SelectiveVisitor {
 
     @Override
     public boolean onEvent(EventView event) {
+        boolean isSelected = filter.matches(event);
+        byte[] encoded = isSelected ? encoder.tryEncode(event) : null;
         EventHeader header =
-                filter.matches(event)
-                        ? EventHeader.ofSelected(event, share)
+                isSelected
+                        ? EventHeader.ofSelected(event, encoder.lastEscapeBytes())
                         : EventHeader.of(event);
-
-        EventCopy copy = header.isSelected() ? copyBudget.tryCopy(event, header.sizeBytes()) : null;
         addGapBefore(header.sequence());
-        buffer.add(new Step(header, copy, gaps, hasSkipped));
+        Step step = new Step(header, encoded, gaps, hasSkipped);
+        buffer.add(step);
+        bufferedBytes += step.heapBytes();
+        encoder.charge(step.heapBytes());
         gaps = null;
         hasSkipped = false;
         unread = header.sequence() + 1;
@@ -179,7 +262,12 @@ final class PartitionCursor implements SelectiveVisitor {
 
     /** Passes the event that {@link #peek} returned. */
     void advance() {
-        last = buffer.remove().header();
+        Step step = buffer.remove();
+        bufferedBytes -= step.heapBytes();
+        encoder.charge(-STEP_BYTES); // the page keeps the encoded event
+        passedCount++;
+        passedBytes += step.header().sizeBytes();
+        last = step.header();
         position = last.sequence() + 1;
     }
 }

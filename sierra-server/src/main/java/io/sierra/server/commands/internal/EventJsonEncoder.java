@@ -2,8 +2,6 @@ package io.sierra.server.commands.internal;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.sierra.protocol.event.NewEvent;
-import io.sierra.protocol.id.StreamId;
 import io.sierra.server.resp.DecimalWriter;
 import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.PlainValue;
@@ -12,6 +10,7 @@ import io.sierra.server.resp.UuidText;
 import io.sierra.server.text.JsonDocument;
 import io.sierra.server.text.Utf8;
 import io.sierra.server.text.internal.ByteSearch;
+import io.sierra.server.text.internal.PlainJson;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.StoredBytes;
 import java.io.IOException;
@@ -68,7 +67,9 @@ public final class EventJsonEncoder {
     private static final ThreadLocal<EventJsonEncoder> OF_THREAD =
             ThreadLocal.withInitial(EventJsonEncoder::new);
 
-    private static final int MAX_SHORT_VALUE_BYTES = UuidText.LENGTH + 2;
+    /** More than all keys, numbers and ids of an event take. */
+    private static final int FIXED_BYTES = 640;
+
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final int INITIAL_CAPACITY = 256;
 
@@ -81,12 +82,22 @@ public final class EventJsonEncoder {
     private final JsonDocument anyDocument = new JsonDocument();
     private final JsonDocument portableDocument = JsonDocument.portable();
 
-    private byte[] data =
-            new byte[Math.max(StreamId.MAX_LENGTH_BYTES, NewEvent.MAX_NAME_LENGTH_BYTES)];
+    private byte[] data = new byte[INITIAL_CAPACITY];
     private ByteBuf out = Unpooled.buffer(INITIAL_CAPACITY);
     private Frames text = new Frames(out);
 
     private int longFromBytes;
+
+    /**
+     * The array of {@link #out}, which has room for the current event unless a value needs escapes.
+     */
+    private byte[] array = out.array();
+
+    private int reservedBytes;
+    private long escapeBytes;
+
+    /** The encoding of the metadata or payload that was written last. */
+    private byte[] encoding = TEXT;
 
     /** Decides which values of the current event are embedded. */
     private JsonDocument document = anyDocument;
@@ -99,14 +110,9 @@ public final class EventJsonEncoder {
 
     /** Encodes a subscription's event for {@code out}. The result is valid until the next call. */
     public Frames event(UUID subscriptionId, long cursor, EventView event, RespWriter out) {
-        try {
-            document = anyDocument;
-            begin(subscriptionId);
-            number(CURSOR, cursor);
-            return endWith(event, out);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        document = anyDocument;
+        begin(event, out.longFromBytes());
+        return endWith(event, number(CURSOR, cursor, subscriptionId(subscriptionId)));
     }
 
     /**
@@ -115,13 +121,17 @@ public final class EventJsonEncoder {
      * rejects would make the whole page unreadable.
      */
     public Frames event(EventView event, RespWriter out) {
-        try {
-            document = portableDocument;
-            begin();
-            return endWith(event, out);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        document = portableDocument;
+        begin(event, out.longFromBytes());
+        return endWith(event, 0);
+    }
+
+    /**
+     * Returns the {@link #escapeBytes(EventView)} of the event that was encoded last, if no value
+     * was streamed.
+     */
+    public long lastEscapeBytes() {
+        return escapeBytes;
     }
 
     /**
@@ -146,79 +156,111 @@ public final class EventJsonEncoder {
 
     /** Encodes {@code {"subscription_id":…,"error":problem}}. Valid until the next call. */
     public Frames error(UUID subscriptionId, String problem) {
-        begin(subscriptionId);
-        out.writeBytes(ERROR);
+        begin(FIXED_BYTES);
+        out.writerIndex(put(ERROR, subscriptionId(subscriptionId)));
         string(problem);
-        return end();
+        return end(resume());
     }
 
-    private void begin() {
+    private void begin(EventView event, int streamedFromBytes) {
+        longFromBytes = Math.min(streamedFromBytes, LONG_BYTES);
+        int metadata = event.metadataLengthBytes();
+        int payload = event.payloadLengthBytes();
+        begin(
+                FIXED_BYTES
+                        + event.streamIdLengthBytes()
+                        + event.nameLengthBytes()
+                        + (metadata < longFromBytes ? metadata : 0)
+                        + (payload < longFromBytes ? payload : 0));
+    }
+
+    private void begin(int lengthBytes) {
         text.cut(0); // release any large values left by an event that failed
-        if (out.capacity() > MAX_KEPT_CAPACITY) {
+        if (array.length > MAX_KEPT_CAPACITY) {
             out = Unpooled.buffer(INITIAL_CAPACITY);
             text = new Frames(out);
         }
         out.clear();
+        reservedBytes = lengthBytes;
+        escapeBytes = 0;
+        var _ = resume();
     }
 
-    private void begin(UUID subscriptionId) {
-        begin();
-        uuid(
-                SUBSCRIPTION_ID,
-                subscriptionId.getMostSignificantBits(),
-                subscriptionId.getLeastSignificantBits());
+    /** Makes room in {@link #array} after writes to {@link #out}, and returns the next index. */
+    private int resume() {
+        array = out.ensureWritable(reservedBytes).array();
+        return out.writerIndex();
     }
 
-    private Frames endWith(EventView event, RespWriter writer) throws IOException {
-        longFromBytes = Math.min(writer.longFromBytes(), LONG_BYTES);
-        fixedParts(event);
-        variableParts(event);
-        return end();
+    private int subscriptionId(UUID id) {
+        return uuid(SUBSCRIPTION_ID, id.getMostSignificantBits(), id.getLeastSignificantBits(), 0);
+    }
+
+    private Frames endWith(EventView event, int start) {
+        try {
+            return end(variableParts(event, fixedParts(event, start)));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** The opening brace replaces the comma before the first field. */
-    private Frames end() {
-        out.setByte(0, '{').writeByte('}');
+    private Frames end(int at) {
+        array[0] = '{';
+        array[at] = '}';
+        out.writerIndex(at + 1);
         return text;
     }
 
-    private void fixedParts(EventView event) {
-        uuid(EVENT_ID, event.eventIdMostSignificantBits(), event.eventIdLeastSignificantBits());
-        uuid(
-                PARTITION_KEY,
-                event.partitionKeyMostSignificantBits(),
-                event.partitionKeyLeastSignificantBits());
-        number(PARTITION_ID, event.partitionId());
-        uuid(
-                TRANSACTION_ID,
-                event.transactionIdMostSignificantBits(),
-                event.transactionIdLeastSignificantBits());
-        number(PARTITION_SEQUENCE, event.partitionSequence());
-        number(STREAM_VERSION, event.streamVersion());
-        number(TIMESTAMP, Math.floorDiv(event.timestampNanos(), NANOS_PER_MILLI));
+    private int fixedParts(EventView event, int start) {
+        int at =
+                uuid(
+                        EVENT_ID,
+                        event.eventIdMostSignificantBits(),
+                        event.eventIdLeastSignificantBits(),
+                        start);
+        at =
+                uuid(
+                        PARTITION_KEY,
+                        event.partitionKeyMostSignificantBits(),
+                        event.partitionKeyLeastSignificantBits(),
+                        at);
+        at = number(PARTITION_ID, event.partitionId(), at);
+        at =
+                uuid(
+                        TRANSACTION_ID,
+                        event.transactionIdMostSignificantBits(),
+                        event.transactionIdLeastSignificantBits(),
+                        at);
+        at = number(PARTITION_SEQUENCE, event.partitionSequence(), at);
+        at = number(STREAM_VERSION, event.streamVersion(), at);
+        return number(TIMESTAMP, Math.floorDiv(event.timestampNanos(), NANOS_PER_MILLI), at);
     }
 
-    private void variableParts(EventView event) throws IOException {
-        event.copyStreamId(data, 0);
-        name(STREAM_ID, data, event.streamIdLengthBytes());
-        event.copyName(data, 0);
-        name(EVENT_NAME, data, event.nameLengthBytes());
-        out.writeBytes(METADATA);
-        byte[] metadataEncoding =
-                event.metadataLengthBytes() < longFromBytes
-                        ? shortData(copyMetadata(event))
-                        : longData(event.keepMetadata());
-        out.writeBytes(PAYLOAD);
-        byte[] payloadEncoding =
-                event.payloadLengthBytes() < longFromBytes
-                        ? shortData(copyPayload(event))
-                        : longData(event.keepPayload());
-        out.writeBytes(METADATA_ENCODING).writeBytes(metadataEncoding);
-        out.writeBytes(PAYLOAD_ENCODING).writeBytes(payloadEncoding);
-        if (event.isErased()) {
-            byte[] storedName = event.storedName();
-            name(ERASED, storedName, storedName.length);
+    /** Copies each value to its place, checks it there, and rewrites it only if necessary. */
+    private int variableParts(EventView event, int start) throws IOException {
+        int at = put(STREAM_ID, start);
+        event.copyStreamId(array, at + 1);
+        at = put(EVENT_NAME, quoteName(at, event.streamIdLengthBytes()));
+        event.copyName(array, at + 1);
+        at = put(METADATA, quoteName(at, event.nameLengthBytes()));
+        if (event.metadataLengthBytes() < longFromBytes) {
+            event.copyMetadata(array, at);
+            at = copiedData(at, event.metadataLengthBytes());
+        } else {
+            at = streamedData(at, event.keepMetadata());
         }
+        byte[] metadataEncoding = encoding;
+        at = put(PAYLOAD, at);
+        if (event.payloadLengthBytes() < longFromBytes) {
+            event.copyPayload(array, at);
+            at = copiedData(at, event.payloadLengthBytes());
+        } else {
+            at = streamedData(at, event.keepPayload());
+        }
+        at = put(metadataEncoding, put(METADATA_ENCODING, at));
+        at = put(encoding, put(PAYLOAD_ENCODING, at));
+        return event.isErased() ? escapeName(event.storedName(), put(ERASED, at)) : at;
     }
 
     /** Copies the metadata to {@link #data}, and returns its length. */
@@ -241,37 +283,64 @@ public final class EventJsonEncoder {
     }
 
     /**
-     * Writes a field's name, and returns the offset of its short value in the array of {@link
-     * #out}.
+     * Like the following methods, writes at an index of {@link #array} and returns the next index.
      */
-    private int beginShortField(byte[] field) {
-        out.ensureWritable(field.length + MAX_SHORT_VALUE_BYTES);
-        System.arraycopy(field, 0, out.array(), out.writerIndex(), field.length);
-        return out.writerIndex() + field.length;
+    private int put(byte[] bytes, int at) {
+        System.arraycopy(bytes, 0, array, at, bytes.length);
+        return at + bytes.length;
     }
 
-    private void number(byte[] field, long value) {
-        int start = beginShortField(field);
-        out.writerIndex(DecimalWriter.write(value, out.array(), start));
+    private int number(byte[] field, long value, int at) {
+        return DecimalWriter.write(value, array, put(field, at));
     }
 
-    private void uuid(byte[] field, long high, long low) {
-        int start = beginShortField(field);
-        byte[] array = out.array();
-        array[start] = '"';
+    private int uuid(byte[] field, long high, long low, int at) {
+        int start = put(field, at);
         UuidText.write(high, low, array, start + 1);
-        array[start + 1 + UuidText.LENGTH] = '"';
-        out.writerIndex(start + UuidText.LENGTH + 2);
+        return quote(start, UuidText.LENGTH);
+    }
+
+    /** Encloses the text that starts at {@code at + 1}. */
+    private int quote(int at, int lengthBytes) {
+        array[at] = '"';
+        array[at + 1 + lengthBytes] = '"';
+        return at + lengthBytes + 2;
+    }
+
+    private int quoteName(int at, int lengthBytes) {
+        int end = at + 1 + lengthBytes;
+        return ByteSearch.endOfPlainAscii(array, at + 1, end) == end
+                ? quote(at, lengthBytes)
+                : escapeName(Arrays.copyOfRange(array, at + 1, end), at);
     }
 
     /** Writes a name, which may be invalid UTF-8 if it was not appended through the server. */
-    private void name(byte[] field, byte[] name, int lengthBytes) {
-        out.writeBytes(field);
-        if (Utf8.isValid(name, lengthBytes)) {
-            string(name, lengthBytes);
-        } else {
-            string(new String(name, 0, lengthBytes, StandardCharsets.UTF_8));
+    private int escapeName(byte[] name, int at) {
+        out.writerIndex(at);
+        string(new String(name, StandardCharsets.UTF_8));
+        return resume();
+    }
+
+    private int copiedData(int at, int lengthBytes) {
+        if (lengthBytes == 0) {
+            encoding = TEXT;
+            return quote(at, 0);
         }
+        if (PlainJson.is(array, at, at + lengthBytes)) {
+            encoding = JSON;
+            return at + lengthBytes;
+        }
+        System.arraycopy(array, at, scratch(lengthBytes), 0, lengthBytes);
+        escapeBytes += escapeBytes(lengthBytes);
+        out.writerIndex(at);
+        encoding = shortData(lengthBytes);
+        return resume();
+    }
+
+    private int streamedData(int at, StoredBytes bytes) throws IOException {
+        out.writerIndex(at);
+        encoding = longData(bytes);
+        return at;
     }
 
     private void string(String value) {

@@ -56,6 +56,40 @@ public final class ByteSearch {
         return at;
     }
 
+    /** Like {@link #jsonSpecial}, but also stops at a byte that is not ASCII. */
+    public static int endOfPlainAscii(byte[] text, int start, int end) {
+        int at = start;
+        for (; at < end && at <= text.length - Long.BYTES; at += Long.BYTES) {
+            long word = (long) LONG.get(text, at);
+            long found =
+                    (word
+                                    | (word - ' ' * ONES)
+                                    | ((word ^ ('"' * ONES)) - ONES)
+                                    | ((word ^ ('\\' * ONES)) - ONES))
+                            & SIGNS;
+            if (found != 0) {
+                return Math.min(end, at + (Long.numberOfTrailingZeros(found) >>> 3));
+            }
+        }
+        while (at < end && text[at] >= ' ' && text[at] != '"' && text[at] != '\\') {
+            at++;
+        }
+        return Math.min(end, at);
+    }
+
+    /** Returns the index of the first occurrence of an ASCII character. */
+    public static int indexOf(char wanted, byte[] text, int start, int end) {
+        int at = start;
+        while (at <= end - Long.BYTES
+                && below((long) LONG.get(text, at) ^ (wanted * ONES), 1) == 0) {
+            at += Long.BYTES;
+        }
+        while (at < end && text[at] != wanted) {
+            at++;
+        }
+        return at;
+    }
+
     private static boolean isControl(byte character) {
         return character >= 0 && character < ' ';
     }

@@ -26,6 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests EFEED against a single node. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
@@ -269,6 +271,44 @@ final class FeedCommandTest {
                 .containsExactly("$mine", "$erased");
         for (String stream : List.of("$pending-jobs", "$processor-p", "$users", "$retention")) {
             assertThat(client.drain("", "STREAMPREFIX", stream).streams()).containsOnly(stream);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "PING",
+                "EERASE hr-1 - +",
+                "ETRIM hr-1 ALL",
+                "ACL SETUSER clerk resetkeys ~shop-* ~other",
+                "AUTH shop secret",
+                "HELLO 2"
+            })
+    void preparedPage_reflectsWhatWasAcknowledgedBeforeItsRequest(String change)
+            throws IOException {
+        for (int i = 0; i < 10; i++) {
+            client.append("shop-1", "A");
+            client.append("hr-1", "A");
+        }
+        client.run("ACL", "SETUSER", "shop", "on", ">secret", "~shop-*", "+@all");
+        client.run("ACL", "SETUSER", "clerk", "on", ">secret", "~shop-*", "~hr-*", "+@all");
+        try (FeedClient replaying = new FeedClient(server.connect());
+                FeedClient fresh = new FeedClient(server.connect())) {
+            replaying.run("AUTH", "clerk", "secret");
+            fresh.run("AUTH", "clerk", "secret");
+            String token = "";
+            for (int page = 0; page < 3; page++) {
+                token = replaying.run("EFEED", "AFTER", token, "COUNT", 4).get("token").text();
+            }
+            for (FeedClient sender :
+                    change.matches("(AUTH|HELLO).*")
+                            ? List.of(replaying, fresh)
+                            : List.of(client)) {
+                sender.run((Object[]) change.split(" "));
+            }
+
+            assertThat(replaying.run("EFEED", "AFTER", token, "COUNT", 4))
+                    .isEqualTo(fresh.run("EFEED", "AFTER", token, "COUNT", 4));
         }
     }
 

@@ -12,18 +12,23 @@ import io.sierra.protocol.internal.FeedToken;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.commands.push.EventMatcher;
+import io.sierra.server.resp.RespVersion;
+import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.SteppedStore;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.EventViews;
 import io.sierra.storage.selection.internal.IndexQuery;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.ScaledTest;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -76,6 +81,147 @@ final class IndexedFeedTest {
             }
         }
         assertThat(indexedReads).isLessThan(scannedReads);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void preparedPages_equalUnpreparedPages(long seed) throws IOException {
+        random = new SplittableRandom(seed);
+        try (SteppedStore fixture = new SteppedStore(PARTITIONS, 100)) {
+            for (int round = 0; round < 6; round++) {
+                for (int i = 0; i < 100; i++) {
+                    append(fixture, /* datedPercent= */ 20);
+                }
+                comparePreparation(
+                        fixture, filterOf(List.of(), round % 2 == 0 ? List.of() : some(PREFIXES)));
+            }
+        }
+        assertThat(indexedReads)
+                .as("events that requests had to read")
+                .isLessThan(scannedReads / 2);
+    }
+
+    /** Changes the store between the preparation of each page and its request. */
+    private void comparePreparation(SteppedStore fixture, EventFilter filter) throws IOException {
+        EventStore store = fixture.store;
+        FeedToken token = FeedToken.atStart(0, PARTITIONS);
+        PreparedPage prepared = PreparedPage.NONE;
+        EventFilter preparing = filter.and(_ -> ++indexedReads > 0);
+        EventFilter reading = filter.and(_ -> ++scannedReads > 0);
+        for (boolean isCaughtUp = false; !isCaughtUp; ) {
+            long[] ends = store.reader().watermarks(store.partitioning());
+            PageLimit limit = new PageLimit(random.nextInt(4, 12), 1 << 20);
+            FeedMerger merger =
+                    new FeedMerger(
+                            store.reader(), preparing, limit, new FeedSession(), newEncoder());
+            FeedPage actual = merger.merge(token, ends, prepared);
+            FeedPage expected =
+                    new FeedMerger(store.reader(), reading, limit, new FeedSession(), newEncoder())
+                            .merge(token, ends, PreparedPage.NONE);
+            assertThat(textsOf(actual)).isEqualTo(textsOf(expected));
+            assertThat(actual.isCaughtUp()).isEqualTo(expected.isCaughtUp());
+            checkTokenAndFlag(store, token, actual);
+            if (filter.query().isAll()) {
+                assertThat(actual.token().encode()).isEqualTo(expected.token().encode());
+            }
+
+            token = actual.token();
+            isCaughtUp = actual.isCaughtUp();
+            prepared = Objects.requireNonNullElse(merger.remainder(), PreparedPage.NONE);
+            long requestReads = indexedReads;
+            prepared.readAhead();
+            indexedReads = requestReads;
+            changeNextEvent(fixture, token);
+        }
+    }
+
+    private void changeNextEvent(SteppedStore fixture, FeedToken token) throws IOException {
+        int id = random.nextInt(PARTITIONS);
+        StreamId[] next = {pick(streams)};
+        fixture.store.scanPartition(
+                id,
+                ScanRange.ascending(token.next()[id], Long.MAX_VALUE),
+                1,
+                event -> {
+                    StreamId stream = EventViews.streamIdOf(event);
+                    next[0] = streams.contains(stream) ? stream : next[0];
+                    return false;
+                });
+        switch (random.nextInt(20)) {
+            case 0 -> fixture.store.trimAll(next[0]);
+            case 1, 2 -> fixture.store.erase(next[0], 0, Long.MAX_VALUE);
+            case 3 -> fixture.compact();
+            default -> append(fixture, /* datedPercent= */ 50);
+        }
+        fixture.settle();
+    }
+
+    private static List<String> textsOf(FeedPage page) {
+        return page.events().stream()
+                .map(event -> new String(Objects.requireNonNull(event.encoded()), UTF_8))
+                .toList();
+    }
+
+    /**
+     * Every copy of an event beyond the reused buffers is an allocation, so the limit also bounds
+     * the copies.
+     */
+    @Test
+    void replay_readsAndEncodesEachEventOnce() throws IOException {
+        int count = 3_000;
+        byte[] payload = ("{\"note\":\"" + "x".repeat(1_000) + "\"}").getBytes(UTF_8);
+        try (SteppedStore fixture = new SteppedStore(PARTITIONS, count)) {
+            for (int i = 0; i < count; i++) {
+                NewEvent event =
+                        new NewEvent(
+                                StreamId.of("order-" + i),
+                                new byte[] {'A'},
+                                null,
+                                ExpectedVersion.any(),
+                                NewEvent.NOW,
+                                payload,
+                                new byte[0]);
+                assertThat(
+                                fixture.store.append(
+                                        fixture.store.partitionKeyOf(event.streamId()),
+                                        List.of(event)))
+                        .isInstanceOf(AppendResult.Appended.class);
+                fixture.settle();
+            }
+            var threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
+            long replyBytes = replay(fixture.store); // loads the classes
+            long before = threads.getCurrentThreadAllocatedBytes();
+            assertThat(replay(fixture.store)).isEqualTo(replyBytes);
+
+            assertThat((threads.getCurrentThreadAllocatedBytes() - before - replyBytes) / count)
+                    .isLessThan(500);
+            assertThat(scannedReads).isEqualTo(2L * count);
+        }
+    }
+
+    /** Returns the length of the encoded events. */
+    private long replay(EventStore store) throws IOException {
+        long[] ends = store.reader().watermarks(store.partitioning());
+        FeedToken token = FeedToken.atStart(0, PARTITIONS);
+        long bytes = 0;
+        for (PreparedPage prepared = PreparedPage.NONE; prepared != null; ) {
+            prepared.readAhead();
+            FeedMerger merger =
+                    new FeedMerger(
+                            store.reader(),
+                            _ -> ++scannedReads > 0,
+                            new PageLimit(300, 1 << 20),
+                            sharedSession,
+                            newEncoder());
+            FeedPage page = merger.merge(token, ends, prepared);
+            bytes +=
+                    page.events().stream()
+                            .mapToLong(event -> Objects.requireNonNull(event.encoded()).length)
+                            .sum();
+            token = page.token();
+            prepared = merger.remainder();
+        }
+        return bytes;
     }
 
     /** Beyond the lookahead, only the indexed feed still delivers in the order of the appends. */
@@ -149,13 +295,18 @@ final class IndexedFeedTest {
         EventFilter filter = EventMatcher.of(List.of(), List.of("invoice-".getBytes(UTF_8)));
         FeedToken token = FeedToken.atStart(0, ends.length);
         Arrays.fill(token.next(), first);
-        PageLimit limit = new PageLimit(100, 1 << 20, /* isJson= */ false);
+        PageLimit limit = new PageLimit(100, 1 << 20);
         return new FeedMerger(
                         store.reader(),
                         isIndexed ? filter : filter.withQuery(IndexQuery.ALL),
                         limit,
-                        new FeedSession())
-                .merge(token, ends);
+                        new FeedSession(),
+                        newEncoder())
+                .merge(token, ends, PreparedPage.NONE);
+    }
+
+    private static FeedEventEncoder newEncoder() {
+        return new FeedEventEncoder(EventFields.JSON, RespVersion.RESP3);
     }
 
     private <T> T pick(List<T> choices) {
@@ -243,11 +394,13 @@ final class IndexedFeedTest {
         Arrays.setAll(
                 token.next(), id -> random.nextInt(4) == 0 ? random.nextLong(ends[id] + 1) : 0);
         for (boolean isCaughtUp = false; !isCaughtUp; ) {
-            PageLimit limit = new PageLimit(random.nextInt(1, 40), 1 << 20, /* isJson= */ false);
+            PageLimit limit = new PageLimit(random.nextInt(1, 40), 1 << 20);
             FeedPage indexed =
-                    new FeedMerger(reader, indexing, limit, sharedSession).merge(token, ends);
+                    new FeedMerger(reader, indexing, limit, sharedSession, newEncoder())
+                            .merge(token, ends, PreparedPage.NONE);
             FeedPage scanned =
-                    new FeedMerger(reader, scanning, limit, new FeedSession()).merge(token, ends);
+                    new FeedMerger(reader, scanning, limit, new FeedSession(), newEncoder())
+                            .merge(token, ends, PreparedPage.NONE);
             assertThat(positionsOf(indexed)).isEqualTo(positionsOf(scanned));
             assertThat(indexed.isCaughtUp()).isEqualTo(scanned.isCaughtUp());
 

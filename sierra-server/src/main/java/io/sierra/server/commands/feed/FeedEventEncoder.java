@@ -1,0 +1,81 @@
+package io.sierra.server.commands.feed;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.sierra.server.commands.internal.EventJsonEncoder;
+import io.sierra.server.resp.EventReplies;
+import io.sierra.server.resp.RespVersion;
+import io.sierra.server.resp.RespWriter;
+import io.sierra.server.resp.internal.EventFields;
+import io.sierra.storage.internal.HeapPlan.Share;
+import io.sierra.storage.read.EventView;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes the events of one page, and limits the heap that they take until the page is complete.
+ * Not thread-safe.
+ */
+final class FeedEventEncoder {
+    /** For a larger event, a second read costs little compared with sending the event. */
+    private static final int MAX_EVENT_BYTES = 4 << 10;
+
+    private final EventFields fields;
+    private final ByteBuf scratch = Unpooled.buffer(0);
+    private final RespWriter scratchWriter;
+    private long leftBytes = Share.EVENTS_PER_FEED_PAGE.bytes();
+    private long escapeBytes;
+
+    FeedEventEncoder(EventFields fields, RespVersion version) {
+        this.fields = fields;
+        this.scratchWriter = new RespWriter(scratch, version);
+    }
+
+    /** Writes an event of any size. */
+    static void write(EventView event, EventFields fields, RespWriter writer) {
+        if (fields.isJson()) {
+            writer.frames(EventJsonEncoder.ofThread().event(event, writer));
+        } else {
+            EventReplies.event(event, fields, writer);
+        }
+    }
+
+    /** Returns the encoded event, or null if the event must be read again when it is chosen. */
+    byte @Nullable [] tryEncode(EventView event) {
+        if (!hasRoom()
+                || (long) event.metadataLengthBytes() + event.payloadLengthBytes()
+                        > MAX_EVENT_BYTES) {
+            escapeBytes = fields.isJson() ? EventJsonEncoder.ofThread().escapeBytes(event) : 0;
+            return null;
+        }
+        ByteBuf encoded;
+        if (fields.isJson()) {
+            EventJsonEncoder json = EventJsonEncoder.ofThread();
+            encoded = json.event(event, scratchWriter).bytes();
+            escapeBytes = json.lastEscapeBytes();
+        } else {
+            encoded = scratch.clear();
+            EventReplies.event(event, fields, scratchWriter);
+        }
+        return Arrays.copyOf(encoded.array(), encoded.writerIndex());
+    }
+
+    /** Returns how much the last event counts against a page's limit beyond its stored size. */
+    long lastEscapeBytes() {
+        return escapeBytes;
+    }
+
+    boolean hasRoom() {
+        return leftBytes > 0;
+    }
+
+    /** Releases all heap that was charged. */
+    void reset() {
+        leftBytes = Share.EVENTS_PER_FEED_PAGE.bytes();
+    }
+
+    /** Counts heap that buffered events take or, if negative, have released. */
+    void charge(long bytes) {
+        leftBytes -= bytes;
+    }
+}
