@@ -6,15 +6,14 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.List;
 
 /** A blocking RESP connection to a server. Not thread-safe, except for {@link #close}. */
 public final class RespConnection implements Closeable {
     private static final int BUFFER_BYTES = 1 << 16;
 
-    /** The maximum framing per argument: a type byte, a length and two line endings. */
-    private static final int HEAD_BYTES = 15;
+    /** The framing of a length: a type byte and a line ending. */
+    private static final int HEAD_BYTES = 3;
 
     /** The plain socket, even with TLS, because closing it never blocks. */
     private final Socket socket;
@@ -73,14 +72,14 @@ public final class RespConnection implements Closeable {
      */
     public static byte[] encode(List<?> words) {
         byte[][] contents = new byte[words.size()][];
-        int length = HEAD_BYTES;
+        int length = HEAD_BYTES + digitsOf(contents.length);
         for (int i = 0; i < contents.length; i++) {
             Object word = words.get(i);
             contents[i] =
                     word instanceof byte[] bytes
                             ? bytes
                             : word.toString().getBytes(StandardCharsets.UTF_8);
-            length += HEAD_BYTES + contents[i].length;
+            length += HEAD_BYTES + digitsOf(contents[i].length) + contents[i].length + 2;
         }
         byte[] command = new byte[length];
         int end = head('*', contents.length, command, 0);
@@ -89,16 +88,21 @@ public final class RespConnection implements Closeable {
             System.arraycopy(content, 0, command, end, content.length);
             end = lineEnd(command, end + content.length);
         }
-        return end == length ? command : Arrays.copyOf(command, end);
+        return command;
+    }
+
+    private static int digitsOf(int value) {
+        int digits = 1;
+        for (int rest = value; rest >= 10; rest /= 10) {
+            digits++;
+        }
+        return digits;
     }
 
     /** Writes a type and a length, and returns the offset after them. */
     private static int head(char type, int value, byte[] target, int start) {
         target[start] = (byte) type;
-        int digits = 1;
-        for (int rest = value; rest >= 10; rest /= 10) {
-            digits++;
-        }
+        int digits = digitsOf(value);
         int rest = value;
         for (int i = start + digits; i > start; i--) {
             target[i] = (byte) ('0' + rest % 10);

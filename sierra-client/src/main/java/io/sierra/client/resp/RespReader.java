@@ -87,7 +87,7 @@ public final class RespReader {
 
     private List<RespValue> elements() throws IOException {
         long length = number();
-        List<RespValue> elements = new ArrayList<>();
+        List<RespValue> elements = new ArrayList<>((int) Math.max(0, Math.min(length, 1_024)));
         for (long i = 0; i < length; i++) {
             elements.add(read());
         }

@@ -120,6 +120,18 @@ final class LauncherScriptTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"-XX:+UseZGC", "-XX:+UseG1GC", "-Xmx64m"})
+    void toolWithTheUsersCollectorOrHeap_doesNotGetTheSerialCollector(String flag)
+            throws Exception {
+        build();
+        ProcessBuilder builder = launcher();
+        builder.command().add("export");
+        builder.environment().put("SIERRA_JAVA_OPTS", flag);
+
+        assertThat(start(builder).out).doesNotContain("Serial", "-Xmn");
+    }
+
     @Test
     void userSelectsZgc_keepsZgcEnabled() throws Exception {
         build();

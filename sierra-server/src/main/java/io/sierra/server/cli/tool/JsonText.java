@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import io.sierra.protocol.internal.Internal;
+import io.sierra.server.text.internal.ByteSearch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -40,6 +41,10 @@ public final class JsonText {
 
     /** Encodes a string as UTF-8; throws on an unpaired surrogate, which JSON can express. */
     public static byte[] encode(String text) throws CharacterCodingException {
+        byte[] lenient = text.getBytes(StandardCharsets.UTF_8);
+        if (ByteSearch.indexOf('?', lenient, 0, lenient.length) == lenient.length) {
+            return lenient; // no character was replaced
+        }
         ByteBuffer buffer = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
         byte[] bytes = new byte[buffer.remaining()];
         buffer.get(bytes);

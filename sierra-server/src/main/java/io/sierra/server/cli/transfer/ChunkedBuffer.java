@@ -1,5 +1,8 @@
 package io.sierra.server.cli.transfer;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import io.sierra.server.text.internal.ByteSearch;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -81,6 +84,12 @@ final class ChunkedBuffer extends OutputStream {
         return new SequenceInputStream(Collections.enumeration(streams));
     }
 
+    JsonParser parser(JsonFactory factory) throws IOException {
+        return blocks.size() == 1
+                ? factory.createParser(blocks.getFirst(), 0, lengthBytes)
+                : factory.createParser(stream());
+    }
+
     void addTo(MessageDigest digest) {
         for (int i = 0; i < blocks.size(); i++) {
             digest.update(blocks.get(i), 0, lengthOf(i));
@@ -101,7 +110,7 @@ final class ChunkedBuffer extends OutputStream {
     int doubledBackslashes() {
         int pairs = 0;
         boolean isEscaped = false;
-        for (int i = 0; i < lengthBytes - 1; i++) {
+        for (int i = firstBackslash(); i < lengthBytes - 1; i++) {
             boolean isBackslash = at(i) == '\\';
             if (isEscaped && !isBackslash) {
                 return -1;
@@ -110,6 +119,14 @@ final class ChunkedBuffer extends OutputStream {
             isEscaped = isBackslash && !isEscaped;
         }
         return pairs;
+    }
+
+    private int firstBackslash() {
+        int index = 0;
+        for (int i = 0; i < blocks.size() && index == i * BLOCK_BYTES; i++) {
+            index += ByteSearch.indexOf('\\', blocks.get(i), 0, lengthOf(i));
+        }
+        return index;
     }
 
     boolean isBlank() {
@@ -126,15 +143,12 @@ final class ChunkedBuffer extends OutputStream {
     }
 
     private boolean isAscii() {
-        int bits = 0;
         for (int i = 0; i < blocks.size(); i++) {
-            byte[] block = blocks.get(i);
-            int blockEnd = lengthOf(i);
-            for (int j = 0; j < blockEnd; j++) {
-                bits |= block[j];
+            if (ByteSearch.nonAscii(blocks.get(i), 0, lengthOf(i)) < lengthOf(i)) {
+                return false;
             }
         }
-        return bits >= 0;
+        return true;
     }
 
     private boolean isDecodable() {

@@ -78,8 +78,8 @@ final class DeadlineExporter {
      */
     boolean onRead(RespValue.Dictionary event, ExportScanSpec scan) throws IOException {
         String name = event.text("stream_id");
-        boolean isOfSelectedStream = name.startsWith(Deadline.PREFIX + prefix);
         if (name.startsWith(Deadline.PREFIX)) {
+            boolean isOfSelectedStream = name.startsWith(Deadline.PREFIX + prefix);
             boolean isRecord = isRecord(event);
             if (isRecord && isOfSelectedStream) {
                 hasSeenRecord = true;

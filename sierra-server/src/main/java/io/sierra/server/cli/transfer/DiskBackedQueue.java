@@ -1,5 +1,6 @@
 package io.sierra.server.cli.transfer;
 
+import io.sierra.protocol.id.StreamId;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -75,6 +76,7 @@ final class DiskBackedQueue implements AutoCloseable {
                 location,
                 new EventLine(
                         stream,
+                        StreamId.of(stream),
                         name,
                         id,
                         key,

@@ -11,6 +11,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +43,7 @@ final class EventFile implements AutoCloseable {
     private final InputStream text;
     private final RecordReader lines;
     private final String recordName;
+    private final String label;
     private final LineSyntax syntax;
     private final Set<String> notes = new LinkedHashSet<>();
 
@@ -50,6 +53,27 @@ final class EventFile implements AutoCloseable {
     private boolean hasEvents;
     private final long lengthBytes;
     private @Nullable IOException failure;
+
+    /**
+     * A record that was read ahead. Without a line, it marks an error or the end of the file.
+     *
+     * @param event null if the line is blank, invalid or long
+     */
+    private record Parsed(
+            long number,
+            @Nullable ChunkedBuffer line,
+            @Nullable EventLine event,
+            @Nullable Exception error) {}
+
+    private final Deque<Parsed> ahead = new ArrayDeque<>();
+
+    /**
+     * The number of the record that {@link #readLine} returned last, and its event if that is
+     * known.
+     */
+    private long number;
+
+    private @Nullable EventLine parsed;
 
     /** The place of a record; {@code label} is the text before the number. */
     record Location(String label, long lineNumber) {
@@ -92,6 +116,7 @@ final class EventFile implements AutoCloseable {
                                         notes::add);
                     };
             recordName = format == ImportFormat.JSON ? "element" : "line";
+            label = name + ", " + recordName;
         } catch (IOException | RuntimeException e) {
             text.close();
             throw e;
@@ -146,7 +171,38 @@ final class EventFile implements AutoCloseable {
         }
     }
 
+    /**
+     * Reads and parses lines in advance, up to the first line without an event. Each error is
+     * thrown when its line is reached.
+     */
+    void readAhead(int maxLines, long maxBytes) {
+        if (!ahead.isEmpty()) {
+            return;
+        }
+        for (long bytes = 0; ahead.size() < maxLines && bytes < maxBytes; ) {
+            ChunkedBuffer line = null;
+            EventLine event = null;
+            Exception error = null;
+            try {
+                line = nextLine();
+                event = line == null || line.lengthBytes() > maxBytes ? null : parseNow(line);
+            } catch (IOException | BadLineException | RuntimeException e) {
+                error = line == null ? e : null; // parse() finds its errors again
+            }
+            ahead.add(new Parsed(lines.lineNumber(), line, event, error));
+            if (line == null || event == null) {
+                return;
+            }
+            bytes += line.lengthBytes();
+        }
+    }
+
+    /** Parses the line that {@link #readLine} returned last. */
     EventLine parse(ChunkedBuffer line) throws BadLineException {
+        return parsed != null ? parsed : parseNow(line);
+    }
+
+    private EventLine parseNow(ChunkedBuffer line) throws BadLineException {
         EventLine event =
                 EventLineReader.read(
                         line,
@@ -191,6 +247,25 @@ final class EventFile implements AutoCloseable {
 
     /** Like {@link LineReader#next}, but an I/O error names the file and the line number. */
     @Nullable ChunkedBuffer readLine() throws IOException, BadLineException {
+        Parsed current = ahead.poll();
+        parsed = current == null ? null : current.event;
+        if (current == null) {
+            try {
+                return nextLine();
+            } finally {
+                number = lines.lineNumber();
+            }
+        }
+        number = current.number;
+        return switch (current.error) {
+            case IOException e -> throw e;
+            case BadLineException e -> throw e;
+            case RuntimeException e -> throw e;
+            case null, default -> current.line;
+        };
+    }
+
+    private @Nullable ChunkedBuffer nextLine() throws IOException, BadLineException {
         try {
             return lines.next();
         } catch (IOException e) {
@@ -218,7 +293,7 @@ final class EventFile implements AutoCloseable {
     }
 
     Location location() {
-        return new Location(name + ", " + recordName, lines.lineNumber());
+        return new Location(label, number);
     }
 
     /** Returns the fraction of the file read so far, or NaN if the length is unknown. */

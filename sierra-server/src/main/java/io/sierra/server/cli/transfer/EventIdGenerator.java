@@ -42,7 +42,7 @@ final class EventIdGenerator {
      * @param isUnique true if an identical line is the same event, because it has the same version
      */
     UUID of(EventLine event, ChunkedBuffer line, boolean isUnique) {
-        sha256.update(event.stream().getBytes(StandardCharsets.UTF_8));
+        sha256.update(event.streamId().utf8());
         sha256.update((byte) 0); // separator: no stream id contains a zero byte
         line.addTo(sha256);
         byte[] content = sha256.digest();
@@ -57,8 +57,7 @@ final class EventIdGenerator {
 
         sha256.update(content);
         sha256.update(ByteBuffer.allocate(Long.BYTES).putLong(occurrence).array());
-        return EventId.derive(sha256.digest(source), StreamRef.of(event).keyBy(keyRule).hash())
-                .toUuid();
+        return EventId.derive(sha256.digest(source), event.keyBy(keyRule).hash()).toUuid();
     }
 
     /** Returns false if an application or the server has generated the id. */

@@ -1,6 +1,9 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.id.KeyRule;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Erasure;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -12,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One event in a JSON Lines file.
  *
+ * @param streamId the same stream, which caches its hash for all steps of an import
  * @param partitionKey null for the stream's default key
  * @param eventId null if the line has no id
  * @param timestampMillis Unix time, or null to let the server assign it
@@ -25,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 record EventLine(
         String stream,
+        StreamId streamId,
         String name,
         @Nullable UUID eventId,
         @Nullable UUID partitionKey,
@@ -35,6 +40,15 @@ record EventLine(
         int partitionId,
         long partitionSequence,
         @Nullable UUID afterEventId) {
+    /** Equals {@link StreamRef#hash}. */
+    long streamHash() {
+        return StreamRef.hash(streamId, partitionKey);
+    }
+
+    PartitionKey keyBy(KeyRule rule) {
+        return partitionKey == null ? rule.keyOf(streamId) : PartitionKey.of(partitionKey);
+    }
+
     /** Returns true if export or dump wrote the line. */
     boolean isExported() {
         return partitionSequence >= 0;
@@ -99,6 +113,7 @@ record EventLine(
     private EventLine with(String newName, byte[] newPayload, byte[] newMetadata) {
         return new EventLine(
                 stream,
+                streamId,
                 newName,
                 eventId,
                 partitionKey,
@@ -114,6 +129,7 @@ record EventLine(
     EventLine with(@Nullable UUID newEventId, @Nullable UUID newPartitionKey) {
         return new EventLine(
                 stream,
+                streamId,
                 name,
                 newEventId,
                 newPartitionKey,
@@ -130,6 +146,7 @@ record EventLine(
     EventLine withContents(byte[] newPayload, byte[] newMetadata) {
         return new EventLine(
                 stream,
+                streamId,
                 name,
                 /* eventId= */ null,
                 partitionKey,

@@ -119,7 +119,7 @@ final class EventLineReader {
         if (!line.isUtf8()) {
             throw new BadLineException("the line is not UTF-8");
         }
-        try (JsonParser parser = FACTORY.createParser(line.stream())) {
+        try (JsonParser parser = line.parser(FACTORY)) {
             return new EventLineReader(line, parser, syntax, notes, onField).read();
         } catch (StreamConstraintsException e) {
             throw new BadLineException(
@@ -222,7 +222,8 @@ final class EventLineReader {
                                     .formatted(field, columns, field));
         }
         checkColumns();
-        String problem = StreamId.problemWith(JsonText.encode(stream));
+        byte[] streamId = JsonText.encode(stream);
+        String problem = StreamId.problemWith(streamId);
         if (problem != null) {
             throw new BadLineException(problem);
         }
@@ -231,6 +232,7 @@ final class EventLineReader {
         }
         return new EventLine(
                 stream,
+                StreamId.ofUtf8(streamId),
                 name,
                 eventId,
                 partitionKey,
@@ -295,6 +297,11 @@ final class EventLineReader {
 
     /** Reads a version, which CSV and many JSON writers give as a string; -1 if there is none. */
     private long readVersion() throws IOException {
+        if (parser.hasToken(JsonToken.VALUE_NUMBER_INT)
+                && parser.getNumberType() == JsonParser.NumberType.INT
+                && parser.getIntValue() > 0) {
+            return parser.getIntValue();
+        }
         Matcher number = VERSION.matcher(parser.getText());
         parser.skipChildren();
         if (number.matches()) {
@@ -354,6 +361,10 @@ final class EventLineReader {
                 isExported() || (isDumped && syntax.unit() == null)
                         ? TimestampUnit.MILLISECONDS
                         : syntax.unit();
+        if ((unit == null || unit == TimestampUnit.MILLISECONDS)
+                && TimestampParser.isPlainMillis(timestamp)) {
+            return Long.parseLong(timestamp);
+        }
         String unitProblem = unit == null ? TimestampParser.unitProblemOf(timestamp) : null;
         if (unitProblem != null) {
             throw new BadLineException(

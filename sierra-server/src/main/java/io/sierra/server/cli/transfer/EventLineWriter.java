@@ -3,19 +3,34 @@ package io.sierra.server.cli.transfer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.server.cli.tool.JsonText;
+import io.sierra.server.text.JsonDocument;
+import io.sierra.server.text.Utf8;
+import io.sierra.server.text.internal.ByteSearch;
+import io.sierra.server.text.internal.PlainJson;
 import io.sierra.storage.erase.Erasure;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.Writer;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Writes events as JSON Lines that {@link EventLineReader} parses back into the same events. */
 @Internal
 public final class EventLineWriter implements AutoCloseable {
+    /** Escapes could make the line of a larger event take more heap than the event. */
+    private static final int MAX_PREPARED_BYTES = 1 << 10;
+
+    private final JsonDocument document = JsonDocument.portable();
     private final JsonGenerator generator;
 
     private final boolean embedsAllJson;
+    private final ByteArrayBuilder line = new ByteArrayBuilder(4 * MAX_PREPARED_BYTES);
+    private @Nullable EventLineWriter lineWriter;
 
     /** A stored event. An erased event has its former name. */
     public record Event(
@@ -57,6 +72,28 @@ public final class EventLineWriter implements AutoCloseable {
         this.embedsAllJson = embedsAllJson;
         generator.setPrettyPrinter(null);
         generator.setRootValueSeparator(null);
+        generator.configure(
+                JsonGenerator.Feature.FLUSH_PASSED_TO_STREAM,
+                generator.getOutputTarget() instanceof Writer);
+    }
+
+    /** Returns the action that writes an event. A small event is encoded immediately. */
+    ScanCursor.Delivery prepare(Event event) throws IOException {
+        if (event.payload.length + event.metadata.length > MAX_PREPARED_BYTES
+                || !(generator.getOutputTarget() instanceof OutputStream out)) {
+            return () -> write(event);
+        }
+        if (lineWriter == null) {
+            lineWriter = new EventLineWriter(JsonText.FACTORY.createGenerator(line), embedsAllJson);
+        }
+        line.reset();
+        lineWriter.write(event);
+        lineWriter.flush();
+        byte[] bytes = line.toByteArray();
+        return () -> {
+            generator.flush();
+            out.write(bytes);
+        };
     }
 
     public void write(Event event) throws IOException {
@@ -98,6 +135,13 @@ public final class EventLineWriter implements AutoCloseable {
         if (data.length == 0) {
             return;
         }
+        if (generator.getOutputTarget() instanceof OutputStream out && isOneLineOfJson(data)) {
+            generator.writeFieldName(field);
+            generator.writeRawValue(""); // the generator takes a raw value only as characters
+            generator.flush();
+            out.write(data);
+            return;
+        }
         Optional<String> text = JsonText.decode(data);
         if (text.isEmpty() || isShorterAsBase64(text.get())) {
             generator.writeBinaryField(field + "_base64", data);
@@ -110,6 +154,19 @@ public final class EventLineWriter implements AutoCloseable {
         } else {
             generator.writeStringField(field, text.get());
         }
+    }
+
+    /**
+     * Recognizes most of the objects and arrays that {@link JsonText#standsForItself} accepts,
+     * without decoding.
+     */
+    private boolean isOneLineOfJson(byte[] data) {
+        int length = data.length;
+        return PlainJson.is(data, 0, length)
+                || (length < StreamReadConstraints.DEFAULT_MAX_NAME_LEN
+                        && ByteSearch.control(data, 0, length) == length
+                        && Utf8.isValid(data)
+                        && document.endOfMember(data, 0) == length);
     }
 
     /**
@@ -126,6 +183,9 @@ public final class EventLineWriter implements AutoCloseable {
         return 5 * controls > text.length();
     }
 
+    /**
+     * Flushes a {@link Writer}. An {@link OutputStream} receives the lines, but keeps its buffer.
+     */
     public void flush() throws IOException {
         generator.flush();
     }

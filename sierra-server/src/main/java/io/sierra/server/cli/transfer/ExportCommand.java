@@ -245,9 +245,8 @@ final class ExportCommand extends RemoteCommand {
 
     private OutputStream withCompression(OutputStream out) throws IOException {
         boolean compress = gzip || (output != null && hasGzipSuffix(output.toString()));
-        return compress
-                ? new GZIPOutputStream(out, BUFFER_BYTES)
-                : new BufferedOutputStream(out, BUFFER_BYTES);
+        return new BufferedOutputStream(
+                compress ? new GZIPOutputStream(out, BUFFER_BYTES) : out, BUFFER_BYTES);
     }
 
     private static boolean hasGzipSuffix(String name) {

@@ -47,7 +47,7 @@ final class ExportGapCheck {
         for (ImportBatch.Item item : items) {
             EventLine line = item.event();
             RespValue probe = probes.next();
-            long hash = StreamRef.of(line).hash() + line.partitionId();
+            long hash = line.streamHash() + line.partitionId();
             if (ImportBatch.isVersionConflict(probe)) {
                 firstNew.putIfAbsent(hash, line.streamVersion());
             } else if (probe instanceof RespValue.Dictionary

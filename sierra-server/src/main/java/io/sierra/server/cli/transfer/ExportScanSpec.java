@@ -119,9 +119,9 @@ record ExportScanSpec(
     }
 
     /** Returns the command that reads up to {@code count} events from a position. */
-    List<Object> page(long first, int count) {
+    List<Object> page(long first, int count, List<Object> fields) {
         List<Object> range = List.of(first, isBounded ? Long.toString(events - 1) : "+");
-        return Stream.of(command, range, options, List.<Object>of("COUNT", count))
+        return Stream.of(command, range, options, List.<Object>of("COUNT", count), fields)
                 .flatMap(List::stream)
                 .toList();
     }

@@ -67,7 +67,7 @@ final class Exporter implements ScanMerger.Receiver {
         List<RespValue.Dictionary> selected = new ArrayList<>();
         for (RespValue.Dictionary event : page) {
             if (deadlines.onRead(event, scan)
-                    && !obsolete.contains(event)
+                    && (obsolete.isEmpty() || !obsolete.contains(event))
                     && filter.matches(event)) {
                 selected.add(event);
             }
@@ -80,9 +80,10 @@ final class Exporter implements ScanMerger.Receiver {
     }
 
     @Override
-    public void onEvent(RespValue.Dictionary event) throws IOException {
-        writer.write(EventLineWriter.Event.of(event));
+    public ScanCursor.Delivery prepare(RespValue.Dictionary reply) throws IOException {
+        EventLineWriter.Event event = EventLineWriter.Event.of(reply);
         written++;
+        return writer.prepare(event);
     }
 
     @Override

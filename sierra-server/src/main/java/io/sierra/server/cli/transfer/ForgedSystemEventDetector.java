@@ -20,7 +20,7 @@ final class ForgedSystemEventDetector {
                 || line.stream().equals(OwnStreams.RETENTION.toString())) {
             return false;
         }
-        StreamId stream = StreamId.of(line.stream());
+        StreamId stream = line.streamId();
         UUID key = line.partitionKey();
         if (key != null && OwnStreams.isStrayKey(stream, PartitionKey.of(key))) {
             return true;

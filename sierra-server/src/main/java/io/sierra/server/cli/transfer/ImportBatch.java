@@ -7,9 +7,8 @@ import io.sierra.server.text.internal.ControlCharacters;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -17,6 +16,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
+import org.agrona.collections.LongHashSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,7 +46,8 @@ final class ImportBatch {
     /** Message fragment for exceeding limits.max_bulk_bytes or similar, which has no error code. */
     private static final String TOO_LARGE = " larger than the limit of ";
 
-    private static final long EMPTY = -1;
+    /** The length of an append with all options. */
+    private static final int MAX_WORDS = 20;
 
     /** An event and its line; {@code isAdjusted} marks a snapshot whose version was changed. */
     record Item(
@@ -74,11 +75,12 @@ final class ImportBatch {
     private final ObjLongConsumer<EventLine> onStored;
     private final Predicate<Item> wasReached;
     private final ImportOrderKeeper order;
+    private final KnownVersions known;
     private List<Item> pending;
     private int unanswered;
 
     /** The events counted as new, because a file may repeat a line. */
-    private final Set<List<Long>> addedPositions = new HashSet<>();
+    private final LongHashSet addedPositions = new LongHashSet();
 
     /** Indexes in {@link #pending} of the lines that the current attempt only probes. */
     private final BitSet probed = new BitSet();
@@ -93,8 +95,12 @@ final class ImportBatch {
     private final Map<Integer, Long> ends = new HashMap<>();
 
     /** Creates a batch that passes each permanently rejected event to {@code onRejected}. */
-    ImportBatch(List<Item> items, ImportOrderKeeper order, BiConsumer<Item, String> onRejected) {
-        this(items, order, onRejected, (_, _) -> {}, _ -> false);
+    ImportBatch(
+            List<Item> items,
+            ImportOrderKeeper order,
+            KnownVersions known,
+            BiConsumer<Item, String> onRejected) {
+        this(items, order, known, onRejected, (_, _) -> {}, _ -> false);
     }
 
     /**
@@ -106,6 +112,7 @@ final class ImportBatch {
     ImportBatch(
             List<Item> items,
             ImportOrderKeeper order,
+            KnownVersions known,
             BiConsumer<Item, String> onRejected,
             ObjLongConsumer<EventLine> onStored,
             Predicate<Item> wasReached) {
@@ -113,6 +120,7 @@ final class ImportBatch {
         this.onStored = onStored;
         this.pending = items;
         this.order = order;
+        this.known = known;
         this.onRejected = onRejected;
     }
 
@@ -147,12 +155,12 @@ final class ImportBatch {
     }
 
     /** Sends all pending lines once; returns true if at least one was settled. */
-    boolean sendOnce(ReconnectingClient link, Guard guard) throws IOException {
+    boolean sendOnce(ReconnectingClient link, Guard guard, Runnable meanwhile) throws IOException {
         List<Item> sent = pending;
-        List<RespValue> replies = send(link, sent, guard);
+        List<RespValue> replies = send(link, sent, guard, meanwhile);
         List<Item> toRetry = new ArrayList<>();
         lastError = "";
-        Map<StreamRef, Integer> lastAdded = new HashMap<>();
+        Map<StreamRef, Integer> lastAdded = HashMap.newHashMap(sent.size());
         // A rejection may end the import, so count all stored events first.
         for (int i = 0; i < sent.size(); i++) {
             if (!(replies.get(i) instanceof RespValue.Failed error)) {
@@ -197,12 +205,13 @@ final class ImportBatch {
         }
     }
 
-    private List<RespValue> send(ReconnectingClient link, List<Item> items, Guard guard)
+    private List<RespValue> send(
+            ReconnectingClient link, List<Item> items, Guard guard, Runnable meanwhile)
             throws IOException {
-        Map<StreamRef, Long> versions = currentVersions(link, items);
+        Map<StreamRef, Long> versions = known.of(items, /* isRetry= */ versionsBefore != null);
         guard.check(items, versions, link);
         if (versionsBefore == null) {
-            versionsBefore = Map.copyOf(versions);
+            versionsBefore = new HashMap<>(versions);
         }
         selectProbes(link, items);
         Map<Integer, List<Object>> predecessors = new HashMap<>();
@@ -216,7 +225,7 @@ final class ImportBatch {
             List<Object> command = append(item.event(), version);
             List<Object> after =
                     predecessors.put(
-                            order.partitionOf(item.event()),
+                            known.partitionOf(item.event()),
                             List.of("AFTER", item.event().stream(), version + 1));
             if (order.appliesTo(item.event())) {
                 addOption(command, "FRACTION", item.fraction());
@@ -227,7 +236,7 @@ final class ImportBatch {
         }
         int before = unanswered;
         unanswered = commands.size();
-        List<RespValue> replies = link.send(commands);
+        List<RespValue> replies = link.send(commands, meanwhile);
         unanswered = before;
         return replies;
     }
@@ -260,26 +269,12 @@ final class ImportBatch {
         return reply instanceof RespValue.Failed error && error.code().equals(VERSION_CONFLICT);
     }
 
-    private static Map<StreamRef, Long> currentVersions(ReconnectingClient link, List<Item> items)
-            throws IOException {
-        Set<StreamRef> streams = new LinkedHashSet<>();
-        items.forEach(item -> streams.add(StreamRef.of(item.event())));
-        List<List<Object>> commands =
-                streams.stream().map(stream -> stream.command("ESVER")).toList();
-        Map<StreamRef, Long> versions = new HashMap<>();
-        var replies = link.callAll(commands).iterator();
-        for (StreamRef stream : streams) {
-            RespValue reply = replies.next();
-            versions.put(stream, reply instanceof RespValue.Null ? EMPTY : reply.asNumber());
-        }
-        return versions;
-    }
-
     static List<Object> append(EventLine event, long version) {
-        List<Object> command = new ArrayList<>(List.of("EAPPEND", event.stream(), event.name()));
+        List<Object> command = new ArrayList<>(MAX_WORDS);
+        Collections.addAll(command, "EAPPEND", event.streamId().utf8(), event.name());
         addOption(command, "EVENT_ID", event.eventId());
         addOption(command, "PARTITION_KEY", event.partitionKey());
-        addOption(command, "EXPECTED_VERSION", version == EMPTY ? "empty" : version);
+        addOption(command, "EXPECTED_VERSION", version == KnownVersions.EMPTY ? "empty" : version);
         addOption(command, "TIMESTAMP", event.timestampMillis());
         addOption(command, "PAYLOAD", event.payload().length == 0 ? null : event.payload());
         addOption(command, "METADATA", event.metadata().length == 0 ? null : event.metadata());
@@ -299,8 +294,10 @@ final class ImportBatch {
         long sequence = event.number("partition_sequence");
         ends.merge((int) partition, sequence + 1, Math::max);
         Long before = Objects.requireNonNull(versionsBefore).get(StreamRef.of(item.event()));
-        if (event.number("stream_version") > Objects.requireNonNull(before)
-                && addedPositions.add(List.of(partition, sequence))) {
+        long version = event.number("stream_version");
+        known.onStored(item.event(), (int) partition, sequence, version);
+        if (version > Objects.requireNonNull(before)
+                && addedPositions.add(sequence << Short.SIZE | partition)) {
             order.onAdded(item.event(), (int) partition);
             return true;
         }

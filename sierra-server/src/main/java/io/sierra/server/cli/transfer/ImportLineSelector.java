@@ -7,7 +7,6 @@ import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.server.access.Access;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -141,8 +140,7 @@ final class ImportLineSelector {
             skippedPolicyLines++;
             return null;
         }
-        if (!options.includesUsers()
-                && Access.isStreamOfUsers(event.stream().getBytes(StandardCharsets.UTF_8))) {
+        if (!options.includesUsers() && Access.isStreamOfUsers(event.streamId().utf8())) {
             skippedUserLines++;
             return null;
         }

@@ -1,8 +1,6 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.protocol.id.KeyRule;
-import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.internal.FractionalTime;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.cli.tool.CommandFailedException;
@@ -21,9 +19,9 @@ final class ImportOrderKeeper {
     private static final int TAIL_EVENTS = 8;
 
     private final ReconnectingClient link;
-    private final KeyRule keyRule;
+
     private final ImportLog log;
-    private final Partitioning partitioning;
+
     private final TimeOrder times = new TimeOrder();
 
     /** By partition, the time of the last event before the import. */
@@ -37,22 +35,22 @@ final class ImportOrderKeeper {
     private boolean hasBegun;
     private boolean isSupported = true;
 
-    ImportOrderKeeper(ReconnectingClient link, KeyRule keyRule, ImportLog log) {
+    ImportOrderKeeper(ReconnectingClient link, ImportLog log) {
         this.link = link;
-        this.keyRule = keyRule;
         this.log = log;
-        this.partitioning = new Partitioning(link.partitionCount(), 1);
         this.lastMillis = new long[link.partitionCount()];
     }
 
     /** Returns the next lines of the file with their fractions. */
     List<ImportBatch.Item> number(List<ImportBatch.Item> items) throws IOException {
         List<EventLine> dated =
-                items.stream()
-                        .map(ImportBatch.Item::event)
-                        .filter(line -> line.timestampMillis() != null)
-                        .toList();
-        if (!hasBegun && !dated.isEmpty()) {
+                hasBegun
+                        ? List.of()
+                        : items.stream()
+                                .map(ImportBatch.Item::event)
+                                .filter(line -> line.timestampMillis() != null)
+                                .toList();
+        if (!dated.isEmpty()) {
             hasBegun = true;
             try {
                 begin(dated);
@@ -106,14 +104,11 @@ final class ImportOrderKeeper {
             for (RespValue.Dictionary event : tied) {
                 last =
                         StoredFractions.of(List.of(event), link).values().stream()
+                                .mapToInt(Long::intValue)
                                 .reduce(last, Math::max);
             }
             times.continueAfter(firstMillis, last - FractionalTime.FRACTIONS);
         }
-    }
-
-    int partitionOf(EventLine line) {
-        return partitioning.partitionOf(StreamRef.of(line).keyBy(keyRule));
     }
 
     /** Returns true if the line's append gets the options FRACTION and AFTER. */

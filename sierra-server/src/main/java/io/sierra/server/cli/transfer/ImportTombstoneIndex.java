@@ -1,6 +1,5 @@
 package io.sierra.server.cli.transfer;
 
-import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.OrderFields;
@@ -65,6 +64,9 @@ final class ImportTombstoneIndex {
 
     /** Returns the line, without contents if it was erased; null if it has expired. */
     @Nullable EventLine apply(EventFile.Location location, EventLine line) {
+        if (byStream.isEmpty() && prefixesByPartition.isEmpty()) {
+            return line;
+        }
         if (isExpiredByPrefix(location, line) || isSnapshotOfDeletedStream(line)) {
             return null;
         }
@@ -86,7 +88,7 @@ final class ImportTombstoneIndex {
         for (Tombstone prefix : prefixesByPartition.getOrDefault(line.partitionId(), List.of())) {
             if (prefix.follows(location, line)
                     && prefix.coversSequence(line.partitionSequence())
-                    && prefix.erasure().isAbout(StreamId.of(line.stream()))) {
+                    && prefix.erasure().isAbout(line.streamId())) {
                 return true;
             }
         }

@@ -86,7 +86,7 @@ final class ImportVerifier implements ScanMerger.Receiver {
             throws IOException {
         EventLine line = item.event();
         UUID id = Objects.requireNonNull(line.eventId());
-        StreamRef stream = new StreamRef(line.stream(), StreamRef.of(line).keyBy(keyRule).toUuid());
+        StreamRef stream = new StreamRef(line.stream(), line.keyBy(keyRule).toUuid());
         long previous = versions.get(stream.hash());
         RespValue.Dictionary stored;
         if (!(reply instanceof RespValue.Null)) {
@@ -154,7 +154,11 @@ final class ImportVerifier implements ScanMerger.Receiver {
     }
 
     @Override
-    public void onEvent(RespValue.Dictionary event) throws IOException {
+    public ScanCursor.Delivery prepare(RespValue.Dictionary event) {
+        return () -> onEvent(event);
+    }
+
+    private void onEvent(RespValue.Dictionary event) throws IOException {
         String stream = event.text("stream_id");
         if (SystemStreamKind.of(stream) == null && mark(event)) {
             log.problem(

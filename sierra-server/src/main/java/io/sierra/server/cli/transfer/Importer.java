@@ -5,6 +5,7 @@ import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.text.internal.ControlCharacters;
+import io.sierra.storage.internal.HeapPlan;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -18,16 +19,27 @@ import org.jspecify.annotations.Nullable;
 
 /** Appends the events of a file to a server, preserving their order within each stream. */
 final class Importer implements AutoCloseable {
-    /** Enough lines for the server to share syncs between appends; larger batches gain nothing. */
+    /** Enough lines for the server to share syncs between appends. */
     static final int BATCH_LINES = 500;
+
+    /**
+     * A file's batches grow up to this size while none needs a retry, which sends most lines again.
+     */
+    private static final int MAX_BATCH_LINES =
+            Math.clamp(HeapPlan.CURRENT.heapBytes() >> 17, BATCH_LINES, 4_000);
 
     /** Bounds the memory of a batch with large events. */
     private static final int BATCH_BYTES = 8 << 20;
+
+    /** Beside a larger batch, the heap may have no room for a long line. */
+    private static final long READ_AHEAD_BYTES =
+            Math.min(2L * BATCH_BYTES, HeapPlan.CURRENT.heapBytes() / 32);
 
     private final ReconnectingClient link;
     private final ImportOptions options;
     private final ImportLog log;
     private final ImportOrderKeeper order;
+    private final KnownVersions knownVersions;
     private final KeyRule keyRule;
     private final ImportInput input;
     private final ImportPrescan prescan = new ImportPrescan();
@@ -47,6 +59,15 @@ final class Importer implements AutoCloseable {
 
     /** True until the user is warned that a pipe cannot be compared with the stored events. */
     private boolean needsPipeWarning;
+
+    private int batchLines = BATCH_LINES;
+    private long batchBytes;
+
+    /**
+     * Parses the next lines while the server stores a batch. A pipe could block, so it is not read
+     * ahead.
+     */
+    private Runnable readAhead = () -> {};
 
     private boolean isRejected;
     private long renumbered;
@@ -84,7 +105,8 @@ final class Importer implements AutoCloseable {
         this.log = log;
         this.keyRule = PartitionKeyMapper.detectKeyRule(link);
         this.input = input;
-        this.order = new ImportOrderKeeper(link, keyRule, log);
+        this.order = new ImportOrderKeeper(link, log);
+        this.knownVersions = new KnownVersions(link, keyRule, ImportValidator.TABLE_BYTES);
         this.guard = new StreamEndGuard(options, prescan);
         this.reimports = new ReimportDetector(input.modifiedMillis());
         this.snapshots = new SnapshotImporter(prescan, reimports, options);
@@ -233,6 +255,13 @@ final class Importer implements AutoCloseable {
 
     /** Imports the lines up to the end, a read error, or a bad line that may not be skipped. */
     void run(EventFile file) throws IOException {
+        if (input.isRepeatable()) {
+            readAhead =
+                    () ->
+                            file.readAhead(
+                                    batchLines,
+                                    batchBytes < READ_AHEAD_BYTES ? READ_AHEAD_BYTES : 0);
+        }
         try {
             while (sendNextBatch(file)) {
                 log.update(summary().total(), file);
@@ -279,7 +308,7 @@ final class Importer implements AutoCloseable {
         List<ImportBatch.Item> translated =
                 checkpoints.translate(ends, options.unfinished(), link, log::warn);
         if (!translated.isEmpty()) {
-            sendAll(new ImportBatch(translated, order, this::onRejected));
+            sendAll(new ImportBatch(translated, order, knownVersions, this::onRejected));
             log.warn(
                     translated.stream()
                             .map(item -> item.event().stream())
@@ -307,14 +336,14 @@ final class Importer implements AutoCloseable {
 
     /** Reads the lines of the next batch; returns false if this batch is the last. */
     private boolean fill(List<ImportBatch.Item> items, EventFile file) throws IOException {
-        long bytes = 0;
-        while (hasCapacity(items, bytes)) {
+        batchBytes = 0;
+        while (items.size() < batchLines && batchBytes < BATCH_BYTES) {
             try {
                 ChunkedBuffer line = file.readLine();
                 if (line == null) {
                     return false;
                 }
-                bytes += line.lengthBytes();
+                batchBytes += line.lengthBytes();
                 ImportBatch.Item item = selector.itemOf(line, file);
                 if (item != null && !deadlines.defer(item)) {
                     checkVersion(item, items);
@@ -383,11 +412,12 @@ final class Importer implements AutoCloseable {
         List<ImportBatch.Item> unknown = new ArrayList<>(order.number(items));
         unknown.removeIf(prescan::isStoredUnderOtherId);
         alreadyStored += items.size() - unknown.size();
-        IdentityHashMap<EventLine, Long> versions = new IdentityHashMap<>();
+        IdentityHashMap<EventLine, Long> versions = new IdentityHashMap<>(unknown.size());
         ImportBatch batch =
                 new ImportBatch(
                         unknown,
                         order,
+                        knownVersions,
                         this::onRejected,
                         (line, version) -> {
                             versions.put(line, version);
@@ -398,8 +428,7 @@ final class Importer implements AutoCloseable {
             sendAll(batch);
             // Retries settle the lines in another order than that of the file.
             for (ImportBatch.Item item : unknown) {
-                streamOrder.add(
-                        StreamRef.of(item.event()), versions.getOrDefault(item.event(), -1L));
+                streamOrder.add(item.event(), versions.getOrDefault(item.event(), -1L));
             }
         } finally {
             added += batch.added();
@@ -414,12 +443,14 @@ final class Importer implements AutoCloseable {
 
     private void sendAll(ImportBatch batch) throws IOException {
         RetryBackoff backoff = link.newBackoff();
+        batchLines = input.isRepeatable() ? Math.min(2 * batchLines, MAX_BATCH_LINES) : BATCH_LINES;
         while (!batch.isDone()) {
-            if (batch.sendOnce(link, guard::check)) {
+            if (batch.sendOnce(link, guard::check, readAhead)) {
                 backoff.onProgress();
             } else {
                 backoff.pause("appends", batch.lastError());
             }
+            batchLines = batch.isDone() ? batchLines : BATCH_LINES;
         }
     }
 

@@ -141,7 +141,7 @@ final class LineConflicts {
     }
 
     private long streamOf(EventLine event) {
-        StreamId stream = StreamId.of(event.stream());
+        StreamId stream = event.streamId();
         UUID key =
                 event.partitionKey() == null
                         ? keyRule.keyOf(stream).toUuid()
@@ -154,10 +154,7 @@ final class LineConflicts {
         UUID id = event.eventId();
         return id == null || event.isExported() || event.isErased() || options.skipsBad()
                 ? NONE
-                : mix(
-                        new Partitioning(partitions, 1)
-                                .partitionOf(StreamRef.of(event).keyBy(keyRule)),
-                        id);
+                : mix(new Partitioning(partitions, 1).partitionOf(event.keyBy(keyRule)), id);
     }
 
     /** Adds a UUID to a hash. The result depends on the order of the calls. */

@@ -1,5 +1,6 @@
 package io.sierra.server.cli.transfer;
 
+import io.sierra.server.text.internal.ByteSearch;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -88,10 +89,7 @@ final class LineReader implements RecordReader {
 
     /** Moves buffered bytes into {@code line}, up to the end of the line. */
     private void drainInto(ChunkedBuffer line) throws IOException {
-        int lineEnd = next;
-        while (lineEnd < end && buffer[lineEnd] != '\n') {
-            lineEnd++;
-        }
+        int lineEnd = ByteSearch.indexOf('\n', buffer, next, end);
         line.write(buffer, next, lineEnd - next);
         if (lineEnd < end) {
             next = lineEnd + 1;

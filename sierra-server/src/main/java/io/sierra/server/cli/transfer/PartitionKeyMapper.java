@@ -46,15 +46,17 @@ final class PartitionKeyMapper {
 
     /** Returns the event with the partition key that its stream has in the target store. */
     EventLine remap(EventLine event) throws BadLineException {
-        return event.with(event.eventId(), remap(event.stream(), event.partitionKey()));
+        return event.partitionKey() == null
+                ? event
+                : event.with(event.eventId(), remap(event.streamId(), event.partitionKey()));
     }
 
     /** Returns a stream's partition key in the target store, or null for its default key. */
     @Nullable UUID remap(String streamName, @Nullable UUID keyInFile) throws BadLineException {
-        if (keyInFile == null) {
-            return null;
-        }
-        StreamId stream = StreamId.of(streamName);
+        return keyInFile == null ? null : remap(StreamId.of(streamName), keyInFile);
+    }
+
+    private @Nullable UUID remap(StreamId stream, UUID keyInFile) throws BadLineException {
         PartitionKey stated = PartitionKey.of(keyInFile);
         if (stated.equals(keyRule.keyOf(stream)) && !OwnStreams.contains(stream)) {
             return null;

@@ -66,12 +66,20 @@ final class ReconnectingClient implements AutoCloseable {
 
     /** Pipelines commands and returns all errors, for a caller that must order its retries. */
     List<RespValue> send(List<List<Object>> commands) throws IOException {
+        return send(commands, () -> {});
+    }
+
+    /**
+     * Like {@link #send(List)}. May run {@code meanwhile}, which must not throw, while the server
+     * works.
+     */
+    List<RespValue> send(List<List<Object>> commands, Runnable meanwhile) throws IOException {
         @Nullable Long firstFailureNanos = null;
         for (long pause = FIRST_PAUSE_MILLIS; ; pause = nextPause(pause)) {
             try {
                 return commands.size() == 1
                         ? List.of(connected().call(commands.getFirst().toArray()))
-                        : connected().callAll(commands);
+                        : connected().callAll(commands, meanwhile);
             } catch (RespValue.RefusedException e) {
                 throw e;
             } catch (IOException e) {
@@ -85,6 +93,20 @@ final class ReconnectingClient implements AutoCloseable {
                 }
                 pause(pause);
             }
+        }
+    }
+
+    /**
+     * Starts reads that the caller will probably send next, one at a time. Discards the replies of
+     * the previous prefetch that were not used.
+     */
+    void prefetch(List<List<Object>> commands) {
+        try {
+            if (client != null) {
+                client.prefetch(commands);
+            }
+        } catch (IOException _) {
+            close(); // the next command reconnects
         }
     }
 

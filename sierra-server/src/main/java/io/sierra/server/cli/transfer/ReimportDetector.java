@@ -120,7 +120,6 @@ final class ReimportDetector {
     /** Returns true if the server has this line or a later line of the same stream. */
     boolean wasReached(ImportBatch.Item item) {
         return !lastStored.isEmpty()
-                && item.location().lineNumber()
-                        <= lastStored.get(StreamRef.of(item.event()).hash());
+                && item.location().lineNumber() <= lastStored.get(item.event().streamHash());
     }
 }

@@ -23,13 +23,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.agrona.collections.Long2LongHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** The source of a network backup: reads all events from a running server or its cluster. */
@@ -60,6 +61,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
     private @Nullable UUID lossId;
     private boolean wasLastCutOfOneInstant;
     private boolean skipsUnavailable = true;
+    private List<Object> scanFields = EventRow.FIELDS;
 
     /** Temporary errors are not retried before this time, so that they delay a backup only once. */
     private long retriesFromNanos = System.nanoTime();
@@ -177,7 +179,9 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
                 throw unreadable("the server does not answer the read");
             }
             if (!(reply instanceof RespValue.Failed error)
-                    || error.message().startsWith(StoredFractions.UNSUPPORTED)) {
+                    || error.message().startsWith(StoredFractions.UNSUPPORTED)
+                    || (error.code().equals(EventRow.UNSUPPORTED)
+                            && List.of(command).contains("FIELDS"))) {
                 return reply;
             }
             if (error.code().equals("NOPERM") || error.code().equals("NOAUTH")) {
@@ -304,6 +308,52 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
     @Override
     public void read(int partitionId, long first, long end, EventBackup.Receiver receiver)
             throws IOException {
+        try {
+            readPages(partitionId, first, end, receiver);
+        } finally {
+            link.prefetch(List.of()); // a later backup must not receive an old page
+        }
+    }
+
+    private List<Object> scan(int partitionId, long first, long end, int count) {
+        return Stream.concat(
+                        Stream.of("EPSCAN", partitionId, first, end - 1, "COUNT", count),
+                        scanFields.stream())
+                .toList();
+    }
+
+    private List<RespValue.Dictionary> readPage(int partitionId, long first, long end, int count)
+            throws IOException {
+        RespValue reply = callOnPartition(scan(partitionId, first, end, count).toArray());
+        if (reply instanceof RespValue.Failed) {
+            scanFields = List.of();
+            reply = callOnPartition(scan(partitionId, first, end, count).toArray());
+        }
+        return StreamRef.eventsOf(reply);
+    }
+
+    /**
+     * Lets the server read the next page while the receiver stores a page that began at {@code
+     * first}.
+     */
+    private void prefetchAfter(
+            List<RespValue.Dictionary> page, int partitionId, long first, long end)
+            throws IOException {
+        long next = page.getLast().number("partition_sequence") + 1;
+        if (next < end && System.nanoTime() - patientFromNanos >= 0) {
+            List<Object> scan = scan(partitionId, next, end, PAGE_EVENTS);
+            link.prefetch(
+                    next == first + PAGE_EVENTS
+                            ? List.of(
+                                    scan,
+                                    StoredFractions.command(
+                                            partitionId, next, Math.min(end, next + PAGE_EVENTS)))
+                            : List.of(scan));
+        }
+    }
+
+    private void readPages(int partitionId, long first, long end, EventBackup.Receiver receiver)
+            throws IOException {
         long next = first;
         long lastProgressNanos = System.nanoTime();
         int maxEvents = PAGE_EVENTS;
@@ -311,10 +361,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
             int count = Math.min(maxEvents, pacer.pageEvents());
             List<RespValue.Dictionary> events;
             try {
-                events =
-                        StreamRef.eventsOf(
-                                callOnPartition(
-                                        "EPSCAN", partitionId, next, end - 1, "COUNT", count));
+                events = readPage(partitionId, next, end, count);
             } catch (UnreadablePartitionException e) {
                 if (count == 1 || !String.valueOf(e.getMessage()).startsWith("READERR")) {
                     throw e;
@@ -322,10 +369,14 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
                 maxEvents = Math.ceilDiv(count, 10); // to get the events before the unreadable one
                 continue;
             }
-            Map<Long, Integer> fractions = StoredFractions.of(events, link);
+            Long2LongHashMap fractions = StoredFractions.of(events, link);
+            // A single event may be so large that a second page does not fit into the heap.
+            if (count == PAGE_EVENTS && events.size() > 1) {
+                prefetchAfter(events, partitionId, next, end);
+            }
             for (RespValue.Dictionary element : events) {
                 EventBackup.Event event = event(element);
-                receiver.receive(event, fractions.getOrDefault(event.sequence(), 0));
+                receiver.receive(event, (int) fractions.getOrDefault(event.sequence(), 0));
                 next = event.sequence() + 1;
             }
             if (!events.isEmpty()) {

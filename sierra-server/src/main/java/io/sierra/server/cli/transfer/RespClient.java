@@ -7,8 +7,12 @@ import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketException;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** A blocking, authenticated connection to a server. */
 final class RespClient implements AutoCloseable {
@@ -23,6 +27,13 @@ final class RespClient implements AutoCloseable {
     private final Socket socket = new Socket();
     private final RespConnection connection;
     private final int partitionCount;
+
+    /**
+     * The prefetched commands whose replies are still to be read, and the replies that were read.
+     */
+    private final Deque<List<Object>> unread = new ArrayDeque<>();
+
+    private final Map<List<Object>, RespValue> prefetched = new HashMap<>();
 
     RespClient(RemoteServer server) throws IOException {
         this(server, DEFAULT_TIMEOUT);
@@ -63,17 +74,37 @@ final class RespClient implements AutoCloseable {
 
     /** Sends one command, given as strings or byte arrays, and waits for its reply. */
     RespValue call(Object... arguments) throws IOException {
-        return connection.call(arguments);
+        readPrefetched();
+        RespValue reply = prefetched.remove(List.of(arguments));
+        return reply != null ? reply : connection.call(arguments);
+    }
+
+    /**
+     * Sends a few short commands, whose replies {@link #call} returns once. Replaces earlier ones.
+     */
+    void prefetch(List<List<Object>> commands) throws IOException {
+        readPrefetched();
+        prefetched.clear();
+        unread.addAll(commands);
+        sendAll(commands);
+    }
+
+    private void readPrefetched() throws IOException {
+        while (!unread.isEmpty()) {
+            prefetched.put(unread.remove(), connection.reader().read());
+        }
     }
 
     /**
      * Pipelines commands and returns their replies in order. A separate thread sends the commands,
      * because client and server could deadlock on full buffers if replies were not read meanwhile.
      */
-    List<RespValue> callAll(List<List<Object>> commands) throws IOException {
+    List<RespValue> callAll(List<List<Object>> commands, Runnable meanwhile) throws IOException {
+        readPrefetched();
         Thread sender = Thread.ofVirtual().start(() -> sendAll(commands));
         List<RespValue> replies = new ArrayList<>(commands.size());
         try {
+            meanwhile.run();
             while (replies.size() < commands.size()) {
                 replies.add(connection.reader().read());
             }

@@ -1,8 +1,8 @@
 package io.sierra.server.cli.transfer;
 
-import io.sierra.client.resp.RespValue;
 import io.sierra.storage.internal.HeapPlan;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -10,7 +10,6 @@ import java.util.PriorityQueue;
 /** Merges the scans of partitions by time, in the order of the feed. */
 final class ScanMerger {
     interface Receiver extends ScanCursor.Selector {
-        void onEvent(RespValue.Dictionary event) throws IOException;
 
         default void onEnd(ExportScanSpec scan) throws IOException {}
     }
@@ -26,23 +25,29 @@ final class ScanMerger {
                 scans.stream()
                         .map(scan -> new ScanCursor(scan, link, receiver, maxBytes, readsFractions))
                         .toList();
+        long[] times = new long[scans.size()];
         PriorityQueue<Integer> heads =
-                new PriorityQueue<>(
-                        Comparator.<Integer>comparingLong(i -> cursors.get(i).sortNanos())
-                                .thenComparingInt(i -> i));
+                new PriorityQueue<>((a, b) ->
+                        times[a] == times[b] ? a.compareTo(b) : Long.compare(times[a], times[b]));
         int opened = 0;
         while (opened < scans.size() || !heads.isEmpty()) {
             boolean isOpen = opened == scans.size();
             int index = isOpen ? heads.remove() : opened++;
-            RespValue.Dictionary event = isOpen ? cursors.get(index).take() : null;
-            if (event != null) {
-                receiver.onEvent(event);
+            if (isOpen) {
+                cursors.get(index).deliverNext();
             }
+            boolean readsPage = cursors.get(index).isBufferEmpty();
             if (cursors.get(index).hasNext()) {
+                times[index] = cursors.get(index).sortNanos();
                 heads.add(index);
             } else {
                 receiver.onEnd(scans.get(index));
             }
+            if (readsPage && opened == scans.size()) {
+                Collections.min(cursors, Comparator.comparingLong(ScanCursor::refillNanos))
+                        .prefetch();
+            }
+            cursors.get(index).prepare();
         }
         return readsFractions || scans.size() == 1;
     }

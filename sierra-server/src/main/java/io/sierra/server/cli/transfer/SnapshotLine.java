@@ -25,7 +25,7 @@ record SnapshotLine(EventLine line, StreamRef base, long coveredVersion) {
         }
         long version = versionIn(line.metadata());
         // A stream that does not share the key of its base may have ordinary events.
-        boolean sharesKey = StreamRef.of(line).keyBy(KeyRule.TAG).equals(base.keyBy(KeyRule.TAG));
+        boolean sharesKey = line.keyBy(KeyRule.TAG).equals(base.keyBy(KeyRule.TAG));
         return version == UNKNOWN && line.partitionKey() == null && !sharesKey
                 ? null
                 : new SnapshotLine(line, base, version);

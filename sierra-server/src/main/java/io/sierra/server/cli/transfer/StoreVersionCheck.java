@@ -97,7 +97,7 @@ final class StoreVersionCheck {
     }
 
     private static long hashOf(ImportBatch.Item item) {
-        return StreamRef.of(item.event()).hash();
+        return item.event().streamHash();
     }
 
     private void addExistingStreams(List<ImportBatch.Item> items) throws IOException {

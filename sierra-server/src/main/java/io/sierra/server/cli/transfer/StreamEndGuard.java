@@ -29,10 +29,6 @@ final class StreamEndGuard {
         this.prescan = prescan;
     }
 
-    private static long hashOf(EventLine line) {
-        return StreamRef.of(line).hash();
-    }
-
     void expect(long hash, long end) {
         if (isTracked(hash)) {
             ends.put(hash, end);
@@ -46,7 +42,7 @@ final class StreamEndGuard {
     void onStored(EventLine line, long position) {
         if (options.checksVersionOf(line)
                 || (prescan.hasVersions() && !options.ignoresVersions())) {
-            long hash = hashOf(line);
+            long hash = line.streamHash();
             if (position == ends.get(hash)) {
                 expect(hash, position + 1);
             }
@@ -65,7 +61,8 @@ final class StreamEndGuard {
         items.stream()
                 .map(ImportBatch.Item::event)
                 .filter(options::checksVersionOf)
-                .forEach(line -> commands.put(hashOf(line), StreamRef.of(line).command("ESVER")));
+                .forEach(line ->
+                        commands.put(line.streamHash(), StreamRef.of(line).command("ESVER")));
         Iterator<RespValue> replies = link.callAll(List.copyOf(commands.values())).iterator();
         for (long hash : commands.keySet()) {
             if (replies.next() instanceof RespValue.Int(long last) && last >= ends.get(hash)) {
@@ -104,7 +101,7 @@ final class StreamEndGuard {
     }
 
     private boolean hasGrown(ImportBatch.Item item, Map<StreamRef, Long> versions) {
-        long hash = hashOf(item.event());
+        long hash = item.event().streamHash();
         return isTracked(hash)
                 && Objects.requireNonNull(versions.get(StreamRef.of(item.event())))
                         >= ends.get(hash);

@@ -25,11 +25,11 @@ final class StreamOrderCheck {
     private final Set<StreamRef> reordered = new HashSet<>();
 
     /** Records the stored version of a line, or -1. Must be called in the order of the file. */
-    void add(StreamRef stream, long version) {
+    void add(EventLine line, long version) {
         Versions seen =
                 streams.size() < MAX_STREAMS
-                        ? streams.computeIfAbsent(stream.hash(), (long _) -> new Versions())
-                        : streams.get(stream.hash());
+                        ? streams.computeIfAbsent(line.streamHash(), (long _) -> new Versions())
+                        : streams.get(line.streamHash());
         if (seen == null) {
             return;
         }
@@ -37,7 +37,7 @@ final class StreamOrderCheck {
             seen.gapStart = seen.next;
             seen.gapEnd = version;
         } else if (seen.gapStart <= version && version < seen.gapEnd) {
-            reordered.add(stream);
+            reordered.add(StreamRef.of(line));
         }
         seen.next = Math.max(seen.next, version + 1);
     }

@@ -71,7 +71,11 @@ record StreamRef(String name, @Nullable UUID partitionKey) {
 
     /** Returns a 64-bit hash, for compact tables with an entry for every stream of a file. */
     long hash() {
-        long nameHash = StreamId.of(name).defaultPartitionKey().leastSignificantBits();
+        return hash(StreamId.of(name), partitionKey);
+    }
+
+    static long hash(StreamId stream, @Nullable UUID partitionKey) {
+        long nameHash = stream.defaultPartitionKey().leastSignificantBits();
         return partitionKey == null ? nameHash : 31 * nameHash + partitionKey.hashCode();
     }
 
@@ -92,7 +96,10 @@ record StreamRef(String name, @Nullable UUID partitionKey) {
         }
         List<RespValue.Dictionary> events = new ArrayList<>();
         for (RespValue element : elements) {
-            events.add(element.asDictionary());
+            events.add(
+                    element instanceof RespValue.Array(var row)
+                            ? new RespValue.Dictionary(new EventRow(row))
+                            : element.asDictionary());
         }
         return events;
     }
@@ -135,7 +142,9 @@ record StreamRef(String name, @Nullable UUID partitionKey) {
     List<Object> command(String command, Object... arguments) {
         List<Object> words = new ArrayList<>(List.of(command, name));
         words.addAll(List.of(arguments));
-        ImportBatch.addOption(words, "PARTITION_KEY", partitionKey);
+        if (partitionKey != null) {
+            words.addAll(List.of("PARTITION_KEY", partitionKey));
+        }
         return words;
     }
 }

@@ -50,6 +50,15 @@ final class TimestampParser {
 
     private TimestampParser() {}
 
+    /** Returns true for 13 digits that start with 1 (2001 to 2033), which no form of a date has. */
+    static boolean isPlainMillis(String text) {
+        boolean isPlain = text.length() == 13 && text.charAt(0) == '1';
+        for (int i = 1; isPlain && i < text.length(); i++) {
+            isPlain = text.charAt(i) >= '0' && text.charAt(i) <= '9';
+        }
+        return isPlain;
+    }
+
     /** Returns why a number is unlikely to be in milliseconds, or null if it is plausible. */
     static @Nullable String unitProblemOf(String text) {
         String date = dateKindOf(text);
