@@ -30,6 +30,7 @@ public final class RequestDecoder {
     private static final byte[] TEXT_FORMAT = {'t', 'x', 't', ':'};
     private static final int LINE_END_LENGTH = 2;
     private static final int TLS_HANDSHAKE = 0x16;
+    private static final int SHORT_DIGITS = 3;
 
     /** Initial allocation for a string. A declared length is not trusted until its bytes arrive. */
     private static final int INITIAL_BODY_BYTES = 16 << 10;
@@ -123,7 +124,7 @@ public final class RequestDecoder {
     private boolean advance(ByteBuf in) throws ProtocolException {
         return switch (state) {
             case REQUEST -> readRequestStart(in);
-            case ELEMENT -> readElement(in);
+            case ELEMENT -> readShortBulk(in) || readElement(in);
             case BODY -> readBody(in);
             case DROPPED_BODY -> dropBody(in);
             case BROKEN -> throw brokenBefore();
@@ -178,6 +179,38 @@ public final class RequestDecoder {
         Arguments parsed = InlineCommandParser.parse(line);
         finished = parsed;
         finishedBytes = parsed == null ? 0 : parsed.heldBytes();
+        return true;
+    }
+
+    /**
+     * Reads a bulk string of 1 to 999 bytes in one step; returns false unless such a string has
+     * arrived whole.
+     */
+    private boolean readShortBulk(ByteBuf in) {
+        int start = in.readerIndex();
+        long head = in.readableBytes() < Long.BYTES ? 0 : in.getLongLE(start);
+        if ((byte) head != '$' || (byte) (head >> Byte.SIZE) == '0') {
+            return false;
+        }
+        int length = 0;
+        int end = start + 1;
+        for (head >>= Byte.SIZE;
+                end - start <= SHORT_DIGITS && (byte) head >= '0' && (byte) head <= '9';
+                head >>= Byte.SIZE) {
+            length = 10 * length + (byte) head - '0';
+            end++;
+        }
+        int bodyEnd = end + LINE_END_LENGTH + length;
+        if ((byte) head != '\r' || length == 0 || bodyEnd + LINE_END_LENGTH > in.writerIndex()) {
+            return false;
+        }
+        if (isKept(length) && reserve(Arguments.heldBytes(requestBytes, request.count()))) {
+            byte[] text = new byte[length];
+            in.getBytes(bodyEnd - length, text);
+            request.add(ArgumentKind.BULK, text);
+        }
+        endLine(in, bodyEnd);
+        elementDone();
         return true;
     }
 

@@ -184,6 +184,7 @@ final class StreamHeadCache {
             int first = firstSlot(streams.get(i)) / LONGS;
             sum += tags[first] + tags[first + WAYS - 1]; // usually two cache lines
         }
+        int[] slots = new int[streams.size()];
         for (int i = 0; i < streams.size(); i++) {
             StreamKey stream = streams.get(i);
             Page page = pageOf(stream);
@@ -192,7 +193,12 @@ final class StreamHeadCache {
             for (int way = first; way < first + WAYS; way++) {
                 wanted = page.tags[way] == stream.low() ? way : wanted;
             }
-            sum += page.heads[wanted * LONGS] + page.heads[wanted * LONGS + LONGS - 1];
+            slots[i] = wanted * LONGS;
+        }
+        // In the loop above, each mispredicted comparison would keep these misses from overlapping.
+        for (int i = 0; i < slots.length; i++) {
+            long[] heads = pageOf(streams.get(i)).heads;
+            sum += heads[slots[i]] + heads[slots[i] + LONGS - 1];
         }
         touched = sum;
     }
