@@ -17,6 +17,7 @@ from pathlib import Path
 import compressed_stores
 import large_stores
 import rebuilds
+import transfers
 from aggregates import Aggregates, Build
 from stores import ROOT, STREAMS, Nats, PostgreSql, Redis, RespStore, Sierra, Store, UmaDb, extract, run
 from turns import S, Workload, compare, settle
@@ -166,8 +167,9 @@ PEER_SECTIONS = {
 }
 BASELINE_SECTIONS = {"flood": measure_flood, "million": measure_million}
 SECTIONS = PEER_SECTIONS | BASELINE_SECTIONS | large_stores.SECTIONS | compressed_stores.SECTIONS | rebuilds.SECTIONS
+SECTIONS |= transfers.SECTIONS
 PAGE_SECTIONS = ["sustained", "large-loads", "large-ids", "large-commands", *compressed_stores.SECTIONS, *PEER_SECTIONS]
-PAGE_SECTIONS += rebuilds.SECTIONS
+PAGE_SECTIONS += [*rebuilds.SECTIONS, *transfers.SECTIONS]
 
 
 def prepare(peers: Path, sections: Sequence[str]) -> None:
@@ -213,9 +215,10 @@ def main() -> None:
     add("--port", type=int, default=19100, help="first of 50 loopback ports")
     add("--no-wait", dest="wait", action="store_false", help="do not wait for background work")
     add("--events", type=int, default=2_000_000, help="events of the section rebuild")
+    add("--history", type=int, default=5_000_000, help="events of the section transfer")
     large_stores.add_options(parser)
     options = parser.parse_args()
-    for name in ("rounds", "seconds", "events", "memory", "orders", "open_orders", "appends", "warm_up"):
+    for name in ("rounds", "seconds", "events", "history", "memory", "orders", "open_orders", "appends", "warm_up"):
         if getattr(options, name) <= 0:
             parser.error(f"--{name.replace('_', '-')} must be positive")
 

@@ -88,6 +88,11 @@ class MemoryGroup(ControlGroup):
         if swap.exists():
             swap.write_text("0")
 
+    def drop_page_cache(self) -> None:
+        """Evicts the pages that the group has read, even if they are mapped."""
+        with suppress(BlockingIOError):  # the kernel has freed less than this amount
+            (self.path / ("memory.reclaim" if VERSION_2 else "memory.force_empty")).write_text("1T")
+
 
 class DiskGroup(ControlGroup):
     """Can make the disk reads of its own processes hang."""

@@ -6,7 +6,7 @@ import re
 import socket
 import struct
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack
 from pathlib import Path
 from typing import NamedTuple
@@ -21,6 +21,7 @@ from turns import compare, wait_until_idle
 MATCHES = 2_000
 PAGE = 1_000
 FIRST_LOADS = 30
+RESIDENCY_SECONDS = 9  # until the server no longer assumes that the evicted pages are cached
 TOKEN = re.compile(rb'token(?:":"|\r\n\$\d+\r\n)([\w-]+)')
 CAUGHT_UP = re.compile(rb'caught_up(":true|\r\n#t)')
 
@@ -85,6 +86,10 @@ class Reader:
         self.start()
         wait_until_idle()
 
+    def drop_caches(self) -> None:
+        """Empties the caches of data. A server without a JIT compiler simply restarts."""
+        self.restart_cold()
+
     def millis(self, read: Read) -> float:
         started = time.monotonic()
         self.read(read)
@@ -101,6 +106,11 @@ class FeedReader(Reader):
         self.name = Sierra(self.directory, self.port, self.running, self.launcher, 1, self.group, settings).name
         self.connection = Connection(self.port)
         self.running.callback(self.connection.socket.close)
+
+    def drop_caches(self) -> None:
+        self.group.drop_page_cache()
+        evict(files_in(self.directory))
+        time.sleep(RESIDENCY_SECONDS)
 
     def fill(self, file: Path) -> None:
         with file.open() as lines:
@@ -163,13 +173,28 @@ class TableReader(Reader):
         self.exchange(b"Q", f"SELECT * FROM log WHERE stream = '{stream}' ORDER BY version".encode())
 
 
-def cold(reader: Reader, streams: list[str]) -> Mapping[str, float]:
+def cached(reader: Reader, count: int) -> Mapping[str, float]:
+    figures = {}
+    for row, read in (FREQUENT | RARE).items():
+        before = reader.group.cpu_seconds()
+        figures[row] = reader.millis(read)
+        if read.condition == "true":
+            figures[f"{row}: server CPU for each event, ns"] = (reader.group.cpu_seconds() - before) * 1e9 / count
+    return figures
+
+
+def rare(reader: Reader, prepare: Callable[[], None]) -> dict[str, float]:
     figures = {}
     for row, read in RARE.items():
-        reader.restart_cold()
+        prepare()
         before, _ = reader.group.disk_bytes()
         figures[f"{row}, ms"] = reader.millis(read)
         figures[f"{row}, KB read"] = (reader.group.disk_bytes()[0] - before) / 1_000
+    return figures
+
+
+def cold(reader: Reader, streams: list[str]) -> Mapping[str, float]:
+    figures = rare(reader, reader.restart_cold)
     reader.restart_cold()
     started = time.monotonic()
     for stream in streams:
@@ -192,8 +217,8 @@ def measure(work: Path, cleanup: ExitStack, options: argparse.Namespace) -> None
     for reader in readers:
         reader.fill(work / "events")
         reader.restart_cold()
-    reads = FREQUENT | RARE
-    compare("Cached, ms", readers, [lambda reader: {row: reader.millis(reads[row]) for row in reads}], options)
+    compare("Cached, ms", readers, [lambda reader: cached(reader, options.events)], options)
+    compare("Cold page cache, warm JVM", readers, [lambda reader: rare(reader, reader.drop_caches)], options)
     first = streams[:FIRST_LOADS]
     compare("After a restart, cold", readers, [lambda reader: cold(reader, first)], options, awaits_jit=False)
 
