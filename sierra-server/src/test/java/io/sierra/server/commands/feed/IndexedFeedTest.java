@@ -17,7 +17,9 @@ import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.SteppedStore;
+import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.EventViews;
 import io.sierra.storage.selection.internal.IndexQuery;
@@ -150,7 +152,13 @@ final class IndexedFeedTest {
         switch (random.nextInt(20)) {
             case 0 -> fixture.store.trimAll(next[0]);
             case 1, 2 -> fixture.store.erase(next[0], 0, Long.MAX_VALUE);
-            case 3 -> fixture.compact();
+            case 3 -> {
+                long end = Math.min(token.next()[id] + 2, fixture.store.reader().watermark(id));
+                NewEvent expiry = ExpiryOrders.prefix(id, next[0].toString(), List.of(), 0, end);
+                assertThat(fixture.store.append(Erasure.keyOf(id), List.of(expiry)))
+                        .isInstanceOf(AppendResult.Appended.class);
+            }
+            case 4 -> fixture.compact();
             default -> append(fixture, /* datedPercent= */ 50);
         }
         fixture.settle();
