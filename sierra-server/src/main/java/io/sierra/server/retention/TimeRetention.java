@@ -1,6 +1,7 @@
 package io.sierra.server.retention;
 
 import static io.sierra.storage.read.internal.EventViews.payloadOf;
+import static io.sierra.storage.read.internal.EventViews.streamIdOf;
 import static io.sierra.storage.read.internal.EventViews.tombstoneOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -8,6 +9,7 @@ import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.internal.ReasonRecord;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
@@ -35,7 +37,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.agrona.collections.IntHashSet;
 
 /**
  * Applies the {@code DAYS} policies to the partitions that this node leads. Once a day, it writes
@@ -187,13 +191,13 @@ final class TimeRetention {
                         : lastExpiredRange(task);
         long first = before.endFor(except);
         ExpiryCandidates expiring = find(rules, task, exempt, first, end);
-        if (expiring.postdated.size() > MAX_EXEMPT_STREAMS) {
+        if (expiring.separate.size() > MAX_EXEMPT_STREAMS) {
             return trimAll(rules, task, end);
         }
-        if (!trimEach(rules, task, end, List.copyOf(expiring.postdated))) {
+        if (!trimEach(rules, task, end, List.copyOf(expiring.separate))) {
             return false;
         }
-        if (!expiring.postdated.isEmpty()) {
+        if (!expiring.separate.isEmpty()) {
             expiring = find(rules, task, exempt, first, end);
         }
         long events = expiring.events;
@@ -345,22 +349,23 @@ final class TimeRetention {
         private long latestMillis = TrimTombstoneMetadata.UNKNOWN;
 
         /**
-         * Streams with a timestamp in the future; incomplete if there are many. Each gets its own
-         * tombstone, because the time in a prefix tombstone applies to all of its streams.
+         * Streams that need their own tombstone; incomplete if there are many. A prefix tombstone
+         * would apply a future timestamp to all of its streams, and would leave the rejection
+         * reasons.
          */
-        private final Set<StreamIdWithPartitionKey> postdated = new LinkedHashSet<>();
+        private final Set<StreamIdWithPartitionKey> separate = new LinkedHashSet<>();
 
         ExpiryCandidates(long nowMillis) {
             this.nowMillis = nowMillis;
         }
 
-        void add(EventView event) {
+        void add(EventView event, boolean hasReasons) {
             events++;
             long millis = TimeUnit.NANOSECONDS.toMillis(event.timestampNanos());
-            if (millis <= nowMillis) {
+            if (millis <= nowMillis && !hasReasons) {
                 latestMillis = Math.max(latestMillis, millis);
-            } else if (postdated.size() <= MAX_EXEMPT_STREAMS) {
-                postdated.add(StreamIdWithPartitionKey.of(event));
+            } else if (separate.size() <= MAX_EXEMPT_STREAMS) {
+                separate.add(StreamIdWithPartitionKey.of(event));
             }
         }
     }
@@ -370,6 +375,7 @@ final class TimeRetention {
             PolicySet rules, PolicyPartition task, Set<StreamId> exempt, long first, long end)
             throws IOException, RetentionException {
         ExpiryCandidates expiring = new ExpiryCandidates(ages.look());
+        Predicate<EventView> hasReasons = streamsWithReasons(task.partitionId);
         long next = first;
         while (next != ScanRange.NO_MORE && next < end) {
             next =
@@ -381,13 +387,27 @@ final class TimeRetention {
                                     node.reader().watermark(task.partitionId),
                                     event -> {
                                         if (isExpiring(event, rules, task.rule, exempt)) {
-                                            expiring.add(event);
+                                            expiring.add(event, hasReasons.test(event));
                                         }
                                         return true;
                                     });
             pauseOrStop();
         }
         return expiring;
+    }
+
+    /** Selects at least the events of the streams that have rejection reasons. */
+    private Predicate<EventView> streamsWithReasons(int partitionId)
+            throws IOException, RetentionException {
+        IntHashSet hashes = new IntHashSet();
+        StreamCursor pages = new StreamCursor(node, ReasonRecord.PREFIX, id -> id == partitionId);
+        while (pages.hasMore()) {
+            pages.next(MAX_EXEMPT_STREAMS).forEach(each -> hashes.add(each.streamId().hashCode()));
+            pauseOrStop();
+        }
+        return event ->
+                !hashes.isEmpty()
+                        && hashes.contains(ReasonRecord.streamOf(streamIdOf(event)).hashCode());
     }
 
     private boolean isExpiring(EventView event, PolicySet rules, Rule rule, Set<StreamId> exempt) {

@@ -108,6 +108,50 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    void trim_removesOnlyTheReasonsOfTrimmedEvents() throws Exception {
+        calls.ok("EAPPEND kept Noted");
+        park("kept", "trimmed", "twice");
+        calls.ok("EGROUP g SKIP twice");
+        calls.ok(deliver(calls, "twice").replace("secret-of-twice", "later"));
+        calls.ok("EAPPEND trimmed Noted");
+
+        Stream.of("kept", "trimmed", "twice").forEach(id -> calls.ok("ETRIM " + id + " KEEP 1"));
+
+        assertThat(log()).containsOnlyOnce("secret");
+        assertThat(reasons(calls)).containsExactlyInAnyOrder("secret-of-kept", "later");
+
+        clock.shift(Duration.ofDays(2));
+        assertThat(reasonsInFiles("kept", "trimmed", "twice")).containsOnly("kept");
+    }
+
+    @Test
+    void retentionByAge_removesTheReasonsOfExpiredEvents() throws Exception {
+        park("t-1");
+        calls.ok("EGROUP g FROM LATEST");
+        calls.ok("ERETAIN t-* DAYS 1");
+        calls.endDay("t-1", clock, server.node());
+        RetentionTestClient.passDays(1, clock, server.node());
+        calls.awaitFirst("t-1", -1);
+
+        assertThat(log()).doesNotContain("secret");
+    }
+
+    @Test
+    void erasureAfterATrim_removesTheReasonFromARestoredBackup() throws Exception {
+        park("a");
+        String first = run("backup", "target", "--address", address()).split("[ :]", -1)[1];
+        calls.ok("ETRIM a KEEP 0");
+        calls.ok("EERASE a - +");
+        run("backup", "target", "--address", address());
+        stop();
+        directory = home.resolve("restored");
+        run("restore", "target", "--dir", directory.toString(), "--backup", first);
+        start();
+
+        assertThat(reasonsInFiles("a")).isEmpty();
+    }
+
+    @Test
     void reason_isStoredOnce_isHidden_andKeepsTheDeadline() throws IOException {
         calls.ok("EAPPEND {a}other Noted");
         calls.ok("ETRIM {a}other ALL");

@@ -1,6 +1,7 @@
 package io.sierra.storage.backup;
 
 import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.event.internal.ReasonRecord;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.EventStore;
@@ -118,12 +119,14 @@ final class TombstoneReplayer {
 
     /**
      * Returns false for the routine cleanup of deadlines and checkpoints, which the restored store
-     * may need.
+     * may need. The restored store derives the trims of rejection reasons from those of their
+     * streams.
      */
     static boolean mayApply(Erasure erasure, byte[] payload) throws IOException {
         return switch (erasure.expiry()) {
             case null -> true;
             case Expiry.Prefix(String prefix, _) -> !prefix.equals(Deadline.PREFIX);
+            case Expiry.Trim _ when ReasonRecord.isStream(erasure.streamId()) -> false;
             case Expiry.Trim trim ->
                     trim.isAll() || !holdsCheckpoints(erasure.streamId(), Erasure.keyIn(payload));
         };

@@ -30,6 +30,7 @@ import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.read.internal.DeadlineStreamContents;
+import io.sierra.storage.read.internal.EventViews;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -65,6 +66,11 @@ final class DeadlineWriter {
             new Failure.InvalidArgument(
                     "a stream without events cannot have a deadline until all nodes run 0.5.0 or"
                             + " later");
+
+    /** Bounds the reads of one trim in the bucket thread. */
+    private static final int MAX_KEPT_REASONS = 32;
+
+    private static final int ALL_REMAIN = -1;
 
     private final DeadlineScheduler scheduler;
     private final AppendStager stager;
@@ -389,42 +395,111 @@ final class DeadlineWriter {
     }
 
     /**
-     * Stages tombstones for the records of a stream that the given tombstone erases or deletes. A
-     * pending deadline is kept if only earlier events are erased. No rejection reason is kept,
-     * because a reason may quote any event of its stream.
+     * Stages tombstones for the deadline records and rejection reasons that a tombstone affects.
      */
     private void removeRecords(NewTransaction append, int partitionId, Leader leader)
             throws IOException {
-        byte[] payload = append.events().getFirst().payload();
-        Erasure cause = Erasure.parse(partitionId, 0, 0, 0, payload);
-        if (cause == null || (cause.expiry() != null && !cause.endsLife())) {
+        Erasure cause = Erasure.parse(partitionId, 0, 0, 0, append.events().getFirst().payload());
+        if (cause == null || cause.expiry() instanceof Expiry.Prefix) {
             return;
         }
-        if (Deadline.isAllowedOn(cause.streamId())) {
-            removeRecords(Deadline.recordStreamOf(cause.streamId()), cause, append, leader);
+        boolean isPartialTrim = cause.expiry() != null && !cause.endsLife();
+        if (!isPartialTrim && Deadline.isAllowedOn(cause.streamId())) {
+            removeDeadlines(cause, append, leader);
         }
-        removeRecords(ReasonRecord.streamOf(cause.streamId()), cause, append, leader);
+        removeReasons(cause, isPartialTrim, append, leader);
     }
 
-    private void removeRecords(
-            StreamId records, Erasure cause, NewTransaction append, Leader leader)
+    /** Keeps a pending deadline if only earlier events are erased. */
+    private void removeDeadlines(Erasure cause, NewTransaction append, Leader leader)
+            throws IOException {
+        LastRecord last = lastRecord(cause.partitionId(), cause.streamId());
+        if (last != null && !last.isRemoved) {
+            boolean keepsLast =
+                    last.deadline != null
+                            && last.deadline.streamVersion() > cause.lastVersion()
+                            && isPending(cause.partitionId(), last.deadline);
+            removeRecords(
+                    Deadline.recordStreamOf(cause.streamId()),
+                    last.sequence,
+                    keepsLast ? 1 : 0,
+                    cause,
+                    append,
+                    leader);
+        }
+    }
+
+    /**
+     * A partial trim keeps the newest reasons if their events remain. An erasure keeps no reason,
+     * because a reason may quote any event of its stream. It also covers expired reasons, because
+     * trims are compacted later than erasures.
+     */
+    private void removeReasons(
+            Erasure cause, boolean isPartialTrim, NewTransaction append, Leader leader)
             throws IOException {
         int partitionId = cause.partitionId();
-        StreamId owner = Deadline.streamOf(records);
+        StreamId reasons = ReasonRecord.streamOf(cause.streamId());
+        StreamId owner = Deadline.streamOf(reasons);
         LastRecord last = lastRecord(partitionId, owner);
-        if (last == null || last.isRemoved) {
-            return;
+        if (last == null && cause.expiry() == null) {
+            removeRecords(
+                    reasons,
+                    logs.get(partitionId).nextSequence() - 1,
+                    /* kept= */ 0,
+                    cause,
+                    append,
+                    leader);
+        } else if (last != null && !last.isRemoved) {
+            boolean isCommitted = !uncommitted.containsKey(StreamKey.of(owner, partitionId));
+            int kept = isPartialTrim && isCommitted ? countRemainingReasons(reasons, cause) : 0;
+            if (kept != ALL_REMAIN) {
+                removeRecords(reasons, last.sequence, kept, cause, append, leader);
+            }
         }
+    }
+
+    /** Counts the newest reasons whose events a trim leaves, or returns {@link #ALL_REMAIN}. */
+    private int countRemainingReasons(StreamId reasons, Erasure trim) throws IOException {
+        record Reason(long version, long eventVersion) {}
+        long version = Long.MAX_VALUE;
+        for (int count = 0; count <= MAX_KEPT_REASONS; count++) {
+            Reason reason =
+                    version < 0
+                            ? null
+                            : readLast(
+                                    trim.partitionId(),
+                                    reasons,
+                                    version,
+                                    event ->
+                                            event.isErased()
+                                                    ? null
+                                                    : new Reason(
+                                                            event.streamVersion(),
+                                                            Deadline.streamVersionIn(
+                                                                    EventViews.metadataOf(event))));
+            if (reason == null || reason.eventVersion <= trim.lastVersion()) {
+                return reason == null ? ALL_REMAIN : count;
+            }
+            version = reason.version - 1;
+        }
+        return MAX_KEPT_REASONS;
+    }
+
+    /** Stages a tombstone for all records of a stream except the newest {@code kept}. */
+    private void removeRecords(
+            StreamId records,
+            long lastSequence,
+            int kept,
+            Erasure cause,
+            NewTransaction append,
+            Leader leader)
+            throws IOException {
+        int partitionId = cause.partitionId();
         PartitionKey key =
                 ReasonRecord.isStream(records)
                         ? ReasonRecord.keyOf(partitionId)
                         : Erasure.keyIn(append.events().getFirst().payload());
         StreamHead head = headOf(partitionId, records, key);
-        boolean keepsLast =
-                last.deadline != null
-                        && last.deadline.streamVersion() > cause.lastVersion()
-                        && isPending(partitionId, last.deadline);
-        int kept = keepsLast ? 1 : 0;
         if (head == null || head.streamVersion() < kept || !isValid(append, leader)) {
             return;
         }
@@ -438,7 +513,7 @@ final class DeadlineWriter {
                         /* firstVersion= */ 0,
                         head.streamVersion() - kept,
                         /* firstSequence= */ 0,
-                        last.sequence - kept,
+                        lastSequence - kept,
                         cause.expiry() == null
                                 ? null
                                 : new Expiry.Trim(/* isAll= */ false, /* snapshotsEnd= */ 0));
@@ -448,10 +523,10 @@ final class DeadlineWriter {
                         removal.eventName(),
                         OrderFields.write(removal, key, /* user= */ null));
         Appended appended = require(stager.stage(single(append.partitionKey(), tombstone), leader));
-        if (!keepsLast) {
+        if (kept == 0) {
             long sequence = appended.firstPartitionSequence();
             uncommitted.put(
-                    StreamKey.of(owner, partitionId),
+                    StreamKey.of(Deadline.streamOf(records), partitionId),
                     new LastRecord(partitionId, sequence, null, /* isRemoved= */ true));
         }
     }
@@ -488,10 +563,19 @@ final class DeadlineWriter {
     private <T> @Nullable T readLast(
             int partitionId, StreamId records, Function<EventView, @Nullable T> converter)
             throws IOException {
+        return readLast(partitionId, records, Long.MAX_VALUE, converter);
+    }
+
+    private <T> @Nullable T readLast(
+            int partitionId,
+            StreamId records,
+            long maxVersion,
+            Function<EventView, @Nullable T> converter)
+            throws IOException {
         StreamKey key = StreamKey.of(records, partitionId);
         return MappedPages.read(() -> {
             FoundEvent found = new FoundEvent();
-            long version = reader.lastVersionUpTo(key, Long.MAX_VALUE, found);
+            long version = reader.lastVersionUpTo(key, maxVersion, found);
             try (FrameCursor cursor = reader.cursorOfWriter()) {
                 if (version < 0
                         || reader.moveToLast(cursor, records, key, version, found) != version) {

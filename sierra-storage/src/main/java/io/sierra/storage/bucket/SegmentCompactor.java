@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -469,6 +470,13 @@ final class SegmentCompactor implements AutoCloseable {
             Set<StreamId> streams =
                     left.stream().map(Erasure::streamId).collect(Collectors.toSet());
             left = left.stream().filter(e -> !isCleanup(e, streams)).toList();
+        }
+        if (left.isEmpty()) { // a rejection reason can be in a later segment than its event
+            Predicate<StreamId> isReason =
+                    streamId == null
+                            ? ReasonRecord::isStream
+                            : ReasonRecord.streamOf(streamId)::equals;
+            left = waiting.all().stream().filter(e -> isReason.test(e.streamId())).toList();
         }
         if (left.isEmpty()) {
             return EraseStatus.NOTHING;

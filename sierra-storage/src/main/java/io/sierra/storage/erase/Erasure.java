@@ -1,6 +1,7 @@
 package io.sierra.storage.erase;
 
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.internal.ReasonRecord;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
@@ -274,8 +275,9 @@ public record Erasure(
     public boolean isBookkeeping() {
         return expiry instanceof Expiry.Prefix prefix
                 ? SystemStreamKind.of(prefix.prefix()) == SystemStreamKind.DEADLINE
-                : SystemStreamKind.Reader.FEED.omits(
-                        SystemStreamKind.ofReserved(streamId.toString()));
+                : ReasonRecord.isStream(streamId)
+                        || SystemStreamKind.Reader.FEED.omits(
+                                SystemStreamKind.ofReserved(streamId.toString()));
     }
 
     /** Returns true if this tombstone may cover events of the stream. */

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param streamVersion the version of the rejected event
  */
 public record ReasonRecord(long streamVersion, String text) {
-    private static final String PREFIX = Deadline.PREFIX + "$reason-";
+    public static final String PREFIX = Deadline.PREFIX + "$reason-";
 
     /** Keeps a consumer's text from being parsed as a deadline. */
     private static final String PAYLOAD_START = "reason:";
