@@ -26,7 +26,6 @@ def handle(event: dict[str, Any]) -> None:
 
 
 def work(client: Any, name: str) -> None:
-    client.execute_command("EGROUP", "billing", "MAXDELIVERIES", 5)
     token = ""
     rejections: list[Any] = []
     while not stopping.is_set():

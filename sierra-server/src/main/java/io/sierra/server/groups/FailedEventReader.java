@@ -9,6 +9,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.protocol.event.internal.ReasonRecord;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.groups.internal.GroupReport;
 import io.sierra.server.groups.internal.GroupReport.Cause;
 import io.sierra.server.groups.internal.GroupReport.Contents;
@@ -42,6 +43,13 @@ final class FailedEventReader {
         return read(partitionId, stream.sequence(), _ -> true).isEmpty() && isReadable(partitionId);
     }
 
+    /** Returns true if a filter is known not to select a parked event. */
+    boolean isExcluded(int partitionId, AsideStream stream, Group.Filter filter) {
+        return SystemStreamKind.of(stream.id()) == null
+                && read(partitionId, stream.sequence(), event -> !filter.selects(event))
+                        .orElse(false);
+    }
+
     boolean isReadable(int partitionId) {
         return !unreadable.contains(partitionId);
     }
@@ -62,7 +70,11 @@ final class FailedEventReader {
             }
         }
         return new GroupReport(
-                options.filter(), options.history().rolledBackFrom(), parked, pauses);
+                options.filter(),
+                options.history().rolledBackFrom(),
+                options.backoffMillis(),
+                parked,
+                pauses);
     }
 
     private Failed describe(

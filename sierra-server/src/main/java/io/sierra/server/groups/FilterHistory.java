@@ -1,13 +1,17 @@
 package io.sierra.server.groups;
 
 import static io.sierra.storage.read.internal.EventViews.streamIdOf;
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.sierra.storage.read.internal.EventViews.tombstoneOf;
 
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.groups.Group.Share;
+import io.sierra.server.groups.internal.FilterOptions;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EventView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -23,24 +27,50 @@ import org.jspecify.annotations.Nullable;
  *     only the events that the saved filter selects; null for no such limit
  */
 record FilterHistory(
-        @Nullable Group saved, long rolledBackFrom, List<Group> passed, @Nullable Group replay) {
+        @Nullable Group saved, long rolledBackFrom, List<Passed> passed, @Nullable Group replay) {
     static final FilterHistory NONE = new FilterHistory(null, 0, List.of(), null);
 
     /** Bounds the state. Forgetting a filter only delivers its events again. */
     private static final int MAX_PASSED = 3;
 
+    /** A filter with its checkpoints, and whether its members polled with ERASURES. */
+    record Passed(Group progress, boolean hasErasures) {
+        boolean hasHandled(EventView event) {
+            if (!hasPassed(progress, event)) {
+                return false;
+            }
+            boolean isTombstone = streamIdOf(event).equals(Erasure.STREAM);
+            if ((isTombstone || isOrdinary(event)) && progress.filter().selects(event)) {
+                return true;
+            }
+            Erasure tombstone = hasErasures && isTombstone ? tombstoneOf(event) : null;
+            return tombstone != null
+                    && !(tombstone.expiry() instanceof Expiry.Prefix)
+                    && progress.filter().prefixes().match(tombstone.streamId().toString());
+        }
+    }
+
     /** Returns the history after another filter has replaced that of {@code outgoing}. */
-    FilterHistory replacing(Group outgoing, long outgoingVersion, long version) {
-        Group progress = progressOf(outgoing.filter(), outgoing);
+    FilterHistory replacing(
+            Group outgoing, FilterOptions outgoingOptions, boolean wasOnTrial, long version) {
+        long outgoingVersion = outgoingOptions.version();
+        // A filter on trial has handled nothing, and must not limit a replay, because it may be
+        // mistyped.
+        if (wasOnTrial && saved != null) {
+            return reaching(version);
+        }
+        Group progress =
+                progressOf(
+                        wasOnTrial ? new Group.Filter(List.of(), "") : outgoing.filter(), outgoing);
         if (saved == null) {
             return version < outgoingVersion
                     ? new FilterHistory(progress, outgoingVersion, passed, replay)
                     : this;
         }
-        List<Group> more =
+        List<Passed> more =
                 new ArrayList<>(
                         passed.subList(Math.max(0, passed.size() + 1 - MAX_PASSED), passed.size()));
-        more.add(progress);
+        more.add(new Passed(progress, outgoingOptions.hasErasures()));
         // A limit would lose the events that only a filter in between selects.
         boolean limitsReplay = version > rolledBackFrom && passed.isEmpty();
         Group limit = limitsReplay ? progressOf(saved.filter(), outgoing) : replay;
@@ -83,31 +113,39 @@ record FilterHistory(
                         progressOf(saved.filter(), group), rolledBackFrom, List.of(), null);
     }
 
+    /** Makes the newer filter skip the parked events that an operator skips during a rollback. */
+    FilterHistory skipping(Predicate<AsideStream> isSkipped) {
+        return saved == null
+                ? this
+                : new FilterHistory(
+                        saved.redelivering(isSkipped, /* skips= */ true),
+                        rolledBackFrom,
+                        passed,
+                        replay);
+    }
+
     /** Returns true if an earlier filter has handled the event, or the replay excludes it. */
     boolean hasHandled(EventView event) {
-        for (Group earlier : passed) {
-            if (hasPassed(earlier, event) && selects(earlier.filter(), event)) {
+        for (Passed earlier : passed) {
+            if (earlier.hasHandled(event)) {
                 return true;
             }
         }
-        return replay != null && hasPassed(replay, event) && !selects(replay.filter(), event);
+        return replay != null
+                && hasPassed(replay, event)
+                && isOrdinary(event)
+                && !replay.filter().selects(event);
     }
 
     private static boolean hasPassed(Group earlier, EventView event) {
         Share share = earlier.partitions().get(event.partitionId());
-        if (event.partitionSequence() >= share.next()) {
-            return false;
-        }
-        String stream = streamIdOf(event).toString();
-        // Which system streams a filter selects also depends on the kind of member.
-        return SystemStreamKind.of(stream) == null
-                && !share.isOpen(stream, event.partitionSequence());
+        return event.partitionSequence() < share.next()
+                && !share.isOpen(streamIdOf(event).toString(), event.partitionSequence());
     }
 
-    private static boolean selects(Group.Filter filter, EventView event) {
-        return filter.prefixes().match(streamIdOf(event).toString())
-                && (filter.names().isEmpty()
-                        || filter.names().contains(new String(event.storedName(), UTF_8)));
+    /** Which system streams a filter selects also depends on the kind of member. */
+    private static boolean isOrdinary(EventView event) {
+        return SystemStreamKind.of(streamIdOf(event).toString()) == null;
     }
 
     /** Forgets the filters whose checkpoints the group has reached. */
@@ -117,7 +155,7 @@ record FilterHistory(
                 : new FilterHistory(
                         null,
                         0,
-                        passed.stream().filter(each -> isAhead(each, group)).toList(),
+                        passed.stream().filter(each -> isAhead(each.progress(), group)).toList(),
                         replay != null && isAhead(replay, group) ? replay : null);
     }
 

@@ -1,8 +1,12 @@
 package io.sierra.server.groups;
 
+import static io.sierra.storage.read.internal.EventViews.streamIdOf;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.internal.StreamPrefixes;
 import io.sierra.server.groups.internal.Receipt;
+import io.sierra.storage.read.EventView;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -53,6 +57,11 @@ public record Group(
         @Internal
         public StreamPrefixes prefixes() {
             return StreamPrefixes.split(streamPrefix);
+        }
+
+        boolean selects(EventView event) {
+            return prefixes().match(streamIdOf(event).toString())
+                    && (names.isEmpty() || names.contains(new String(event.storedName(), UTF_8)));
         }
 
         /** Describes the filter in an error message. */

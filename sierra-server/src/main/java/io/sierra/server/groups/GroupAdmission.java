@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies the filter and the token of a joining member to a group, within a change of the stream.
  */
-record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness) {
+record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness, FilterTrial trial) {
     /** Returns the stored member of the same polling consumer, or null. */
     static @Nullable Member namesakeOf(GroupMember member, Group group) {
         return member instanceof NamedMember ? NamedMember.find(member.name(), group) : null;
@@ -40,6 +40,8 @@ record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness) {
     /** Adds a member that the group {@link #admits}. A new filter removes all other members. */
     Group with(GroupMember member, Group group) {
         boolean keepsFilter = hasFilterOf(member, group);
+        boolean wasOnTrial = stream.options().isOnTrial();
+        trial.onJoin(member, group, keepsFilter);
         FilterOptions known = stream.options().filter();
         FilterOptions wanted = member.filterOptions();
         FilterHistory history = stream.options().history();
@@ -49,7 +51,7 @@ record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness) {
                                 keepsFilter
                                         ? history.reaching(wanted.version())
                                         : history.replacing(
-                                                group, known.version(), wanted.version()))
+                                                group, known, wasOnTrial, wanted.version()))
                         .startedWith(
                                 keepsFilter && known.version() > wanted.version()
                                         ? known
@@ -79,6 +81,9 @@ record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness) {
      * restore.
      */
     Group with(Acknowledgement ack, Group group) {
+        if (!trial.allowsProgress(ack)) {
+            return group;
+        }
         Member issuer = group.memberOf(ack.member());
         Group timely =
                 issuer != null && liveness.isUp(issuer)

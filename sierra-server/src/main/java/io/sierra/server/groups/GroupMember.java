@@ -99,6 +99,12 @@ public interface GroupMember {
      */
     Map<Integer, Long> positions(long generation);
 
+    /** Returns true if the client has acknowledged an event of this generation. */
+    @Internal
+    default boolean hasAcknowledged(long generation) {
+        return true;
+    }
+
     /** Returns true if the checkpoints have advanced since the last call. */
     boolean takeMoved();
 

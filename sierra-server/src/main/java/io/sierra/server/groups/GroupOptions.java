@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param backoffMillis the first delay of the {@link RedeliveryBackoff}
  * @param extensions the latest request for more time, by member id
  * @param notes by {@link RejectionNote#keyOf}
+ * @param trialStartMillis when the {@link FilterTrial} started; 0 if the filter is established
  */
 record GroupOptions(
         FilterOptions filter,
@@ -21,7 +22,8 @@ record GroupOptions(
         long backoffMillis,
         Map<String, Extension> extensions,
         Map<String, RejectionNote> notes,
-        FilterHistory history) {
+        FilterHistory history,
+        long trialStartMillis) {
     static final GroupOptions DEFAULT =
             new GroupOptions(
                     FilterOptions.NONE,
@@ -29,19 +31,32 @@ record GroupOptions(
                     Groups.DEFAULT_BACKOFF_MILLIS,
                     Map.of(),
                     Map.of(),
-                    FilterHistory.NONE);
+                    FilterHistory.NONE,
+                    /* trialStartMillis= */ 0);
 
     /** A duration, so that clocks need not agree. The state's version identifies the request. */
     record Extension(long version, long millis) {}
 
     GroupOptions startedWith(FilterOptions newFilter) {
         return new GroupOptions(
-                newFilter, /* isUnstarted= */ false, backoffMillis, extensions, notes, history);
+                newFilter,
+                /* isUnstarted= */ false,
+                backoffMillis,
+                extensions,
+                notes,
+                history,
+                trialStartMillis);
     }
 
     GroupOptions withBackoff(long millis, boolean isNewGroup) {
         return new GroupOptions(
-                filter, isUnstarted || isNewGroup, millis, extensions, notes, history);
+                filter,
+                isUnstarted || isNewGroup,
+                millis,
+                extensions,
+                notes,
+                history,
+                trialStartMillis);
     }
 
     GroupOptions with(UUID member, Extension extension, Group group) {
@@ -49,15 +64,39 @@ record GroupOptions(
         more.keySet()
                 .retainAll(group.members().stream().map(each -> each.id().toString()).toList());
         more.put(member.toString(), extension);
-        return new GroupOptions(filter, isUnstarted, backoffMillis, more, notes, history);
+        return new GroupOptions(
+                filter, isUnstarted, backoffMillis, more, notes, history, trialStartMillis);
     }
 
     GroupOptions with(FilterHistory newHistory) {
-        return new GroupOptions(filter, isUnstarted, backoffMillis, extensions, notes, newHistory);
+        return new GroupOptions(
+                filter,
+                isUnstarted,
+                backoffMillis,
+                extensions,
+                notes,
+                newHistory,
+                trialStartMillis);
+    }
+
+    GroupOptions withTrialStart(long millis) {
+        return new GroupOptions(
+                filter, isUnstarted, backoffMillis, extensions, notes, history, millis);
+    }
+
+    boolean isOnTrial() {
+        return trialStartMillis != 0;
     }
 
     GroupOptions withNotes(Map<String, RejectionNote> newNotes) {
-        return new GroupOptions(filter, isUnstarted, backoffMillis, extensions, newNotes, history);
+        return new GroupOptions(
+                filter,
+                isUnstarted,
+                backoffMillis,
+                extensions,
+                newNotes,
+                history,
+                trialStartMillis);
     }
 
     @Nullable RejectionNote noteOf(int partitionId, AsideStream stream) {

@@ -159,6 +159,9 @@ public final class GroupText {
                                 .put("retry_at", note.retryAtMillis())
                                 .put("text_at", note.reasonSequence())
                                 .put("exhausted", note.isExhausted()));
+        if (options.isOnTrial()) {
+            out.put("trial_since", options.trialStartMillis());
+        }
         FilterHistory history = options.history();
         if (history.saved() != null) {
             out.put("rolled_back_from", history.rolledBackFrom())
@@ -167,7 +170,10 @@ public final class GroupText {
         if (history.replay() != null) {
             out.set("replay", toJson(history.replay()));
         }
-        history.passed().forEach(each -> out.withArrayProperty("passed").add(toJson(each)));
+        history.passed()
+                .forEach(each ->
+                        out.withArrayProperty("passed")
+                                .add(toJson(each.progress()).put("erasures", each.hasErasures())));
     }
 
     private static void write(Share share, ObjectNode out) {
@@ -240,9 +246,10 @@ public final class GroupText {
                                         note.path("retry_at").asLong(),
                                         note.path("exhausted").asBoolean(),
                                         note.path("text_at").asLong(RejectionNote.NO_REASON))));
-        List<Group> passed = new ArrayList<>();
+        List<FilterHistory.Passed> passed = new ArrayList<>();
         for (JsonNode each : options.path("passed")) {
-            passed.add(readChecked(each));
+            passed.add(
+                    new FilterHistory.Passed(readChecked(each), each.path("erasures").asBoolean()));
         }
         return new GroupOptions(
                 new FilterOptions(
@@ -256,7 +263,8 @@ public final class GroupText {
                         options.has("saved") ? readChecked(options.get("saved")) : null,
                         options.path("rolled_back_from").asLong(),
                         passed,
-                        options.has("replay") ? readChecked(options.get("replay")) : null));
+                        options.has("replay") ? readChecked(options.get("replay")) : null),
+                options.path("trial_since").asLong());
     }
 
     private static Group read(JsonNode root) throws IOException {

@@ -375,11 +375,16 @@ public final class Groups implements AutoCloseable {
     private int redeliver(String name, Predicate<AsideStream> isChosen, boolean skips)
             throws GroupException, IOException {
         int[] count = {0};
-        existing(name)
-                .change(group -> {
-                    count[0] = (int) group.waiting().stream().filter(isChosen).count();
-                    return group.redelivering(isChosen, skips);
-                });
+        GroupStateStream stream = existing(name);
+        stream.change(group -> {
+            List<AsideStream> chosen = group.waiting().stream().filter(isChosen).toList();
+            count[0] = chosen.size();
+            if (skips) {
+                GroupOptions options = stream.options();
+                stream.setOptions(options.with(options.history().skipping(chosen::contains)));
+            }
+            return group.redelivering(isChosen, skips);
+        });
         return count[0];
     }
 

@@ -64,6 +64,7 @@ final class LocalGroupCoordinator {
 
     private final GroupStateStream stream;
     private final GroupAdmission admission;
+    private final FilterTrial trial;
     private final MemberLivenessChecker liveness;
     private final MemberTimeoutDetector timeout;
     private final GroupMemory memory;
@@ -103,6 +104,9 @@ final class LocalGroupCoordinator {
     /** True if the last join has replaced the filter with an older filter. */
     private boolean isRollback;
 
+    /** Describes the filter that the last join has replaced; null if the join has kept it. */
+    private @Nullable String replacedFilter;
+
     private boolean hasWarned;
     private boolean isClosing;
 
@@ -114,9 +118,10 @@ final class LocalGroupCoordinator {
         this.memory = memory;
         this.timeout = new MemberTimeoutDetector(memberTimeout, System.nanoTime());
         this.stream = stream;
-        this.admission = new GroupAdmission(stream, liveness);
+        this.trial = new FilterTrial(stream, liveness);
+        this.admission = new GroupAdmission(stream, liveness, trial);
         this.liveness = liveness;
-        this.scheduler = new ParkedStreamScheduler(stream.node());
+        this.scheduler = new ParkedStreamScheduler(stream.node(), stream.streamId());
     }
 
     private sealed interface Message {
@@ -266,6 +271,15 @@ final class LocalGroupCoordinator {
                     member.name(),
                     member.filterOptions().version(),
                     stream.options().history().rolledBackFrom());
+        } else if (replacedFilter != null && stream.options().isOnTrial()) {
+            LOG.warn(
+                    "{}: member {} has changed the filter from {} to {} without raising"
+                            + " FILTERVERSION; the checkpoints stay until a member acknowledges an"
+                            + " event or uses the filter for a minute",
+                    stream.streamId(),
+                    member.name(),
+                    replacedFilter,
+                    describe(member.filter(), member.filterOptions()));
         }
         GroupMember replaced = predecessor == null ? null : members.remove(predecessor.id());
         if (replaced != null) {
@@ -291,6 +305,7 @@ final class LocalGroupCoordinator {
                     || !member.id().equals(share.owner())) {
                 return group; // the event is delivered again anyway
             }
+            trial.end();
             Group before = withPositionsOf(member, group);
             Group acknowledged = before.moved(member.id(), Map.of(id, rejection.sequence() + 1));
             return withRejections(
@@ -327,12 +342,11 @@ final class LocalGroupCoordinator {
         FilterOptions filter = stream.options().filter();
         if (!admission.admits(member, group)) {
             throw new GroupException(
-                    "ERR all members of a consumer group must use the same NAMES and STREAMPREFIX; this group uses %s%s. To replace the filter, poll with a FILTERVERSION above %d"
-                            .formatted(
-                                    group.filter(),
-                                    filter.hasErasures() ? " with ERASURES" : "",
-                                    filter.version()));
+                    "ERR all members of a consumer group must use the same NAMES and STREAMPREFIX; this group uses %s. To replace the filter, poll with a FILTERVERSION above %d"
+                            .formatted(describe(group.filter(), filter), filter.version()));
         }
+        replacedFilter =
+                admission.hasFilterOf(member, group) ? null : describe(group.filter(), filter);
         isRollback = admission.rollsBack(member, group);
         if (isRollback) {
             Groups.require(stream.node(), Capability.FILTER_ROLLBACK, "a lower FILTERVERSION");
@@ -365,6 +379,10 @@ final class LocalGroupCoordinator {
                                 || !ack.member().equals(previous.id())
                                 || next.blamedOf(previous.id()).findAny().isPresent());
         return admission.with(member, next);
+    }
+
+    private static String describe(Group.Filter filter, FilterOptions options) {
+        return filter + (options.hasErasures() ? " with ERASURES" : "");
     }
 
     /** Returns true if there are no local members, unstored departures or queued messages. */
@@ -452,7 +470,7 @@ final class LocalGroupCoordinator {
 
     private void collectCheckpoints() {
         long now = System.nanoTime();
-        if (now - savedAt >= CHECKPOINT_INTERVAL_NANOS) {
+        if (now - savedAt >= CHECKPOINT_INTERVAL_NANOS && !stream.options().isOnTrial()) {
             savedAt = now;
             members.values().stream().filter(GroupMember::takeMoved).forEach(moved::add);
             Group group = stream.group();
@@ -487,7 +505,10 @@ final class LocalGroupCoordinator {
             if (moved.contains(member)) {
                 next = withPositionsOf(member, next);
             }
-            Map<Integer, Long> givenUp = readyForHandover(member, next);
+            Map<Integer, Long> givenUp = new HashMap<>(readyForHandover(member, next));
+            if (!trial.allowsProgress(member, next)) {
+                givenUp.replaceAll((_, _) -> 0L); // hands the partitions over at their checkpoints
+            }
             next = givenUp.isEmpty() ? next : next.handedOver(member.id(), givenUp);
             next = withHealthOf(member, next);
         }
@@ -514,7 +535,10 @@ final class LocalGroupCoordinator {
         return givenUp;
     }
 
-    private static Group withPositionsOf(GroupMember member, Group group) {
+    private Group withPositionsOf(GroupMember member, Group group) {
+        if (!trial.allowsProgress(member, group)) {
+            return group;
+        }
         return group.moved(
                 member.id(),
                 ofThisRound(member, group, () -> member.positions(group.generation())));
@@ -542,7 +566,7 @@ final class LocalGroupCoordinator {
             int id = receipt.partitionId();
             Group.Share share = next.partitions().get(id);
             Long end = events.ends().get(id);
-            next = next.moved(receipt);
+            next = stream.options().isOnTrial() ? next : next.moved(receipt);
             if (hasSuccessor
                     && end != null
                     && share.owner() != null

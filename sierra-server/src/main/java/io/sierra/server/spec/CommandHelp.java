@@ -12,6 +12,10 @@ public final class CommandHelp {
     public static List<String> of(CommandSpec command) {
         List<String> lines = new ArrayList<>();
         String name = command.name().toUpperCase(Locale.ROOT);
+        if (command.subcommands().isEmpty()) {
+            return List.of(
+                    name + ' ' + joined(command.arguments(), " "), "    " + command.summary());
+        }
         lines.add(name + " <subcommand> [<argument> …]. Subcommands are:");
         for (CommandSpec subcommand : command.subcommands()) {
             String word = subcommand.name().toUpperCase(Locale.ROOT);

@@ -235,7 +235,7 @@ class PoisonEventParkingTest {
             work(server::connect, _ -> crashedOn.size() < 6, "a@0");
 
             assertThat(group(server::connect).map())
-                    .containsOnlyKeys("group", "lag", "members", "filter");
+                    .containsOnlyKeys("group", "lag", "members", "filter", "backoff");
         }
     }
 

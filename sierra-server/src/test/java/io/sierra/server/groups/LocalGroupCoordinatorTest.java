@@ -179,10 +179,41 @@ final class LocalGroupCoordinatorTest {
         Group parked = new Group(ALL, 0, List.of(), List.of(share));
 
         Group next =
-                new ParkedStreamScheduler(node)
+                new ParkedStreamScheduler(node, stream().streamId())
                         .withDue(parked, GroupOptions.DEFAULT, Set.of(POLLER));
 
         assertThat(next.waiting()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0,false,0", "0,true,7", "60000,false,7"})
+    void filterOnTrial_movesCheckpoints_afterAnAcknowledgementOrAMinute(
+            long stayMillis, boolean acknowledges, long checkpoint) throws Exception {
+        TestMember first = new TestMember(ALL);
+        join(first);
+        group.leave(first);
+        group.reconcile();
+        TestMember other =
+                new TestMember(new Filter(List.of("Other"), "")) {
+                    @Override
+                    public boolean hasAcknowledged(long ofGeneration) {
+                        return acknowledges;
+                    }
+                };
+        join(other);
+        GroupStateStream stored = stream();
+        stored.change(state -> {
+            GroupOptions options = stored.options();
+            stored.setOptions(options.withTrialStart(options.trialStartMillis() - stayMillis));
+            return state;
+        });
+        group.reconcile();
+
+        other.partitions.put(0, 7L);
+        group.leave(other);
+        group.reconcile();
+
+        assertThat(state().partitions().getFirst().next()).isEqualTo(checkpoint);
     }
 
     /** A group member whose checkpoints the test sets. */
@@ -341,6 +372,11 @@ final class LocalGroupCoordinatorTest {
         @Override
         public UUID member() {
             return POLLER;
+        }
+
+        @Override
+        public long cursor() {
+            return 7;
         }
 
         @Override

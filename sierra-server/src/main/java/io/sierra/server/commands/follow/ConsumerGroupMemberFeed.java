@@ -85,14 +85,16 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
                 EventMatcher.withoutPending(
                         command, withoutServerState(EventMatcher.of(command.options())));
         EventFilter wanted = selected.and(event -> !isHandled(event));
+        EventFilter delivered =
+                event ->
+                        hasRedeliveryFilters
+                                ? tracker.shouldDeliver(event, wanted.matches(event))
+                                : wanted.matches(event);
         this.subscription =
                 subscriptions.openWithoutPartitions(
                         command.window(),
                         heartbeatMillis == 0 ? POSITION_INTERVAL_MILLIS : heartbeatMillis,
-                        event ->
-                                hasRedeliveryFilters
-                                        ? tracker.shouldDeliver(event, wanted.matches(event))
-                                        : wanted.matches(event),
+                        delivered.withQuery(wanted.query()),
                         new TrackingSubscriber());
     }
 

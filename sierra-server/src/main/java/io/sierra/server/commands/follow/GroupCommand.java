@@ -11,6 +11,7 @@ import io.sierra.server.connection.Request;
 import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -42,6 +43,17 @@ public final class GroupCommand implements ServerCommand {
 
     @Override
     public Request parse(Words words, Client client) {
+        if (words.remaining() == 1 && words.isKeyword("HELP")) {
+            List<String> lines = new ArrayList<>(words.help());
+            lines.add("ESUBS GROUPS");
+            lines.add(
+                    "    Lists the groups, with their lag, members, and parked or delayed"
+                            + " streams.");
+            return new Request.Now(() -> {
+                client.reply().arrayHeader(lines.size());
+                lines.forEach(client.reply()::bulk);
+            });
+        }
         String name = GroupRequests.takeGroup(words);
         if (words.takeKeyword("DELETE")) {
             words.requireEnd();

@@ -37,6 +37,7 @@ final class GroupReplies {
     private static final ReplyKey SET_ASIDE = ReplyKey.of("set_aside");
     private static final ReplyKey PAUSES = ReplyKey.of("pauses");
     private static final ReplyKey FILTER = ReplyKey.of("filter");
+    private static final ReplyKey BACKOFF = ReplyKey.of("backoff");
 
     private GroupReplies() {}
 
@@ -72,7 +73,7 @@ final class GroupReplies {
         List<GroupReport.Failed> parked = visible(report.parked(), limits);
         List<GroupReport.Failed> pauses = visible(report.pauses(), limits);
         out.mapHeader(
-                4
+                5
                         + (pauses.isEmpty() ? 0 : 1)
                         + (unreadable.isEmpty() ? 0 : 1)
                         + (timeout == null ? 0 : 1)
@@ -112,6 +113,8 @@ final class GroupReplies {
         }
         out.key(FILTER);
         write(status.group().filter(), report, out);
+        out.key(BACKOFF);
+        out.integer(report.backoffMillis());
     }
 
     private static List<GroupReport.Failed> visible(

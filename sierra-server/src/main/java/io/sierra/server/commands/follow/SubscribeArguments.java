@@ -83,10 +83,16 @@ final class SubscribeArguments {
 
     /** Consumes the required {@code FROM …} clause of EGROUP, which applies to all partitions. */
     SubscribePartitions takeStartOfAll() {
-        if (!words.isKeyword(FROM)) {
+        int from = words.position();
+        if (!words.takeKeyword(FROM)) {
             throw words.unexpected("FROM or DELETE, or MAXDELIVERIES, RETRY or SKIP");
         }
-        takePartitionStarts();
+        if (words.takeKeyword("START")) {
+            defaultStart = new Start.At(0);
+        } else {
+            words.backTo(from);
+            takePartitionStarts();
+        }
         words.requireEnd();
         return new SubscribePartitions(
                 new PartitionSet.All(), partitionStarts, defaultStart, window, options);

@@ -34,11 +34,15 @@ public final class GroupRequests {
 
     /** Consumes {@code <reason> [DELAY <ms> | PARK]}. The result has no position yet. */
     public static Rejection takeRejection(Words words) {
-        // An error about the length would replace the failure that the member wants to report.
-        String reason =
-                Excerpt.prefix(
-                        words.takeText("reason in UTF-8 after REJECT").getBytes(UTF_8),
-                        Rejection.MAX_REASON_BYTES);
+        byte[] bytes = words.takeData();
+        if (bytes == null) {
+            throw words.unexpected("reason after REJECT");
+        }
+        // An error about the length or the encoding would replace the failure that the member
+        // reports.
+        // A replacement character is longer than an invalid byte, so the text is shortened twice.
+        byte[] valid = Excerpt.prefix(bytes, Rejection.MAX_REASON_BYTES).getBytes(UTF_8);
+        String reason = Excerpt.prefix(valid, Rejection.MAX_REASON_BYTES);
         long delay = Rejection.BACKOFF;
         if (words.takeKeyword("PARK")) {
             delay = Rejection.PARK;

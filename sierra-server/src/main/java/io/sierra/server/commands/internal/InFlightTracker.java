@@ -110,7 +110,8 @@ public final class InFlightTracker {
             long moved,
             @Nullable AcknowledgementWait waiting,
             boolean isPaused,
-            boolean isExtended) {}
+            boolean isExtended,
+            boolean hasAcknowledged) {}
 
     /** An unacknowledged event, with the generation and the parking epoch in which it was sent. */
     public record SentEvent(int partitionId, long sequence, long generation, long round) {}
@@ -489,6 +490,7 @@ public final class InFlightTracker {
                 moved,
                 waiting,
                 isPaused,
-                isExtended);
+                isExtended,
+                acknowledgedEnd() > generationCursor);
     }
 }

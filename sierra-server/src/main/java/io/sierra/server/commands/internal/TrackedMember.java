@@ -224,6 +224,12 @@ public abstract class TrackedMember implements GroupMember {
     }
 
     @Override
+    public boolean hasAcknowledged(long generation) {
+        Snapshot now = tracker.snapshot();
+        return now.generation() == generation && now.hasAcknowledged();
+    }
+
+    @Override
     public boolean takeMoved() {
         long moved = tracker.snapshot().moved();
         boolean hasMoved = moved - storedProgress >= InFlightTracker.CHECKPOINT_THRESHOLD;

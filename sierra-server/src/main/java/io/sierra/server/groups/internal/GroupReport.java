@@ -9,7 +9,11 @@ import org.jspecify.annotations.Nullable;
  * @param rolledBackFrom the filter version that an older filter has replaced; 0 for none
  */
 public record GroupReport(
-        FilterOptions filter, long rolledBackFrom, List<Failed> parked, List<Failed> pauses) {
+        FilterOptions filter,
+        long rolledBackFrom,
+        long backoffMillis,
+        List<Failed> parked,
+        List<Failed> pauses) {
     /** Why a stream is parked, or why a member is paused. */
     public enum Cause {
         UNACKNOWLEDGED,

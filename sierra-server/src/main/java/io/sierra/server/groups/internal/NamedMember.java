@@ -57,6 +57,9 @@ public interface NamedMember extends GroupMember {
         /** Returns the member that delivered the page. */
         UUID member();
 
+        /** Returns the number of events that the member had delivered, including the page. */
+        long cursor();
+
         /** Returns the {@code Groups.incarnation} that delivered the page; 0 if unknown. */
         long incarnation();
 

@@ -38,7 +38,11 @@ final class FeedClient implements AutoCloseable {
     void send(Object... words) throws IOException {
         connection.send(
                 Stream.of(words)
-                        .map(word -> new String(word.toString().getBytes(UTF_8), ISO_8859_1))
+                        .map(word ->
+                                word instanceof byte[] bytes
+                                        ? bytes
+                                        : word.toString().getBytes(UTF_8))
+                        .map(bytes -> new String(bytes, ISO_8859_1))
                         .toArray(String[]::new));
     }
 

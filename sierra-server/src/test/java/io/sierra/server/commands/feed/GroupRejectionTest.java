@@ -277,6 +277,32 @@ final class GroupRejectionTest {
     }
 
     @Test
+    void reasonWithInvalidUtf8_isRepaired_andStaysWithinTheLimit() throws IOException {
+        append("x0");
+        byte[] latin1 = ("M" + "ü".repeat(300)).getBytes(StandardCharsets.ISO_8859_1);
+        a.poll(client, reject(a.poll(client).events().getFirst(), latin1, "PARK"));
+
+        assertThat(textOf(listed("set_aside").getFirst().get("reason")))
+                .isEqualTo("M" + "\ufffd".repeat(85));
+    }
+
+    @Test
+    void egroup_hasHelp_resetsToStart_andItsBackoffIsListed() throws IOException {
+        assertThat(client.run("EGROUP", "HELP").toString())
+                .contains("MAXDELIVERIES", "START", "ESUBS GROUPS");
+        assertThat(client.error("EGROUP", "HELP", "DELETE")).startsWith("NOTFOUND");
+        append("x0");
+        a.drain(client);
+        assertThat(group(client).get("backoff").number()).isEqualTo(1_000);
+
+        client.run("EGROUP", "g", "MAXDELIVERIES", 5, "BACKOFF", HOUR);
+        client.run("EGROUP", "g", "FROM", "START");
+
+        assertThat(group(client).get("backoff").number()).isEqualTo(HOUR);
+        assertThat(next().names()).containsExactly("x0");
+    }
+
+    @Test
     void deletingTheParkedEvent_endsTheParking() throws IOException {
         append("x0", "x1");
         a.poll(client, reject(a.poll(client).events().getFirst(), "bad", "PARK"));
@@ -404,6 +430,106 @@ final class GroupRejectionTest {
         runRelease("NAMES", 1, "Placed", "FILTERVERSION", 3);
 
         assertThat(runRelease("NAMES", 2, "Placed", "Paid", "FILTERVERSION", 4)).isEmpty();
+    }
+
+    @Test
+    void mistypedFilter_keepsTheBacklog_throughHandoversAndRestarts() throws Exception {
+        runRelease("NAMES", 1, "Paid");
+        client.append("s", "Paid", "Paid");
+        GroupConsumer other = new GroupConsumer("b");
+        other.poll(client, "NAMES", 1, "paid");
+        a.poll(client, "NAMES", 1, "paid");
+        String late = other.token;
+        other.poll(client, "NAMES", 1, "paid", "LEAVE");
+        other.token = late;
+        other.poll(client, "NAMES", 1, "paid", "LEAVE");
+        stop();
+        start();
+        assertThat(runRelease("NAMES", 1, "paid")).isEmpty();
+
+        assertThat(group(client).get("lag").number()).isGreaterThanOrEqualTo(2);
+        assertThat(runRelease("NAMES", 1, "Paid")).containsExactly("Paid", "Paid");
+        assertThat(runRelease("NAMES", 1, "Paid")).isEmpty();
+    }
+
+    @Test
+    void mistypedFilters_beforeAndDuringARollback_loseAndRepeatNothing() throws Exception {
+        runRelease("NAMES", 2, "Placed", "Paid", "FILTERVERSION", 1);
+        client.append("s", "Placed", "Paid");
+        runRelease("NAMES", 1, "paid", "FILTERVERSION", 1);
+        assertThat(runRelease("NAMES", 1, "Placed")).containsExactly("Placed");
+        assertThat(runRelease("NAMES", 2, "Placed", "Paid", "FILTERVERSION", 2))
+                .containsExactly("Paid");
+
+        client.append("s", "Placed", "Paid");
+        assertThat(runRelease("NAMES", 1, "Placed")).containsExactly("Placed");
+        for (int i = 0; i < 4; i++) {
+            runRelease("NAMES", 1, "typo" + i);
+        }
+        assertThat(runRelease("NAMES", 2, "Placed", "Paid", "FILTERVERSION", 2))
+                .containsExactly("Paid");
+    }
+
+    @Test
+    void subscriberWithAnotherFilter_movesTheCheckpointsOnlyWithAnAcknowledgement()
+            throws Exception {
+        runRelease();
+        for (boolean acknowledges : new boolean[] {false, true}) {
+            append("x0", "x1");
+            try (FeedClient member = new FeedClient(server.connect())) {
+                String id = member.run("EPSUB", "*", "WITH", "NAMES", 1, "x1", "GROUP", "g").text();
+                assertThat(pushed(member, 1)).containsExactly("x1");
+                if (acknowledges) {
+                    client.run("EACK", id, 0);
+                }
+            }
+            awaitMembers(client);
+            assertThat(runRelease()).hasSize(acknowledges ? 0 : 2);
+        }
+    }
+
+    @Test
+    void eventSkippedDuringARollback_doesNotReturn() throws Exception {
+        append("x0", "x1", "x2");
+        parkFirst("FILTERVERSION", 1);
+        assertThat(runRelease("NAMES", 1, "x1")).isEmpty();
+        assertThat(client.run("EGROUP", "g", "SKIP", "x").number()).isEqualTo(1);
+        assertThat(runRelease("NAMES", 1, "x1")).containsExactly("x1");
+
+        assertThat(runRelease("FILTERVERSION", 1)).containsExactly("x2");
+    }
+
+    @Test
+    void rollback_repeatsOnlyTheTombstonesThatItMissed() throws Exception {
+        Object[] newer = {"FILTERVERSION", 1};
+        append("x0", "y0");
+        runRelease(newer);
+        client.run("EERASE", "x", "-", "+");
+        client.run("ETRIM", "y", "ALL");
+        assertThat(runRelease("STREAMPREFIX", "x", "ERASURES")).containsExactly("StreamErased");
+
+        assertThat(runRelease(newer)).containsExactly("StreamTrimmed");
+
+        client.run("ETRIM", "x", "ALL");
+        assertThat(runRelease("NAMES", 1, "StreamTrimmed")).containsExactly("StreamTrimmed");
+        assertThat(runRelease(newer)).isEmpty();
+    }
+
+    @Test
+    void parkedEventThatANewFilterExcludes_stopsBlockingItsStream() throws Exception {
+        append("x0", "x1");
+        parkFirst();
+        runRelease("NAMES", 1, "typo");
+        assertThat(listed("set_aside")).hasSize(1);
+
+        assertThat(next("NAMES", 1, "x1", "FILTERVERSION", 1).names()).containsExactly("x1");
+    }
+
+    private void parkFirst(Object... filter) throws Exception {
+        Object[] rejection =
+                reject(a.poll(client, filter).events().getFirst(), "bad", "PARK", "LEAVE");
+        a.poll(client, Stream.concat(Stream.of(filter), Stream.of(rejection)).toArray());
+        awaitMembers(client);
     }
 
     private List<String> runRelease(Object... filter) throws Exception {
