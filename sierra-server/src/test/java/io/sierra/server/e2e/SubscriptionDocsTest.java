@@ -151,7 +151,7 @@ class SubscriptionDocsTest {
         assertThat(commands)
                 .contains(
                         "EERASE order-7 12 12",
-                        "EGROUP billing FROM 0",
+                        "EGROUP billing FROM START",
                         "ERETAIN CLOCK 2026-12-27");
     }
 

@@ -45,10 +45,7 @@ public final class GroupCommand implements ServerCommand {
     public Request parse(Words words, Client client) {
         if (words.remaining() == 1 && words.isKeyword("HELP")) {
             List<String> lines = new ArrayList<>(words.help());
-            lines.add("ESUBS GROUPS");
-            lines.add(
-                    "    Lists the groups, with their lag, members, and parked or delayed"
-                            + " streams.");
+            lines.add("Use ESUBS GROUPS to list the groups, with their parked or delayed streams.");
             return new Request.Now(() -> {
                 client.reply().arrayHeader(lines.size());
                 lines.forEach(client.reply()::bulk);
