@@ -12,6 +12,7 @@ import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -26,7 +27,11 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @SystemTest
 final class ConsoleDiagnosisTest {
-    private static final String PARKED = "[aria-label='Parked streams']";
+    private static final String PARKED = ".reasons";
+    private static final String GROUP_PAGE = "#/consumers?group=billing";
+    private static final String ROW_POSITIONS =
+            "[...document.querySelectorAll('.reasons tr')].map(row =>"
+                    + " row.getBoundingClientRect().top + content.scrollTop).join()";
 
     /** Stops the refreshes, numbers the visible controls, and records clicks instead of acting. */
     private static final String MARK_CONTROLS =
@@ -111,21 +116,83 @@ final class ConsoleDiagnosisTest {
 
         browser.click(".notes a[href*=billing]");
         browser.await(PARKED, "<b>größe");
-        assertThat(browser.textOf("[aria-label^='Consumer groups (EFEED']"))
-                .contains("OrderPlaced");
+        assertThat(browser.textOf("[aria-label=Summary]")).contains("OrderPlaced");
         browser.click(PARKED + " a");
         browser.await(".event .tree", "total: 12");
+        browser.await(".set-aside", "This event is delayed until");
 
-        browser.open(server.page() + "#/consumers");
+        browser.click(".set-aside a");
         browser.await(PARKED, "Skip");
         browser.click(PARKED + " .skip");
         browser.click("dialog button.main");
-        browser.await("main:has([hidden] > " + PARKED + ") h1", "Consumers");
+        browser.await(PARKED, "Skipped");
+        browser.click(".refresh");
+        browser.await(".empty", "No streams are parked or delayed");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1280, 390})
+    void redeliver_confirmsItsResult_andMovesNoRow(int width) throws IOException {
+        park(4, n -> n == 0 ? "<b>größe" : "客户");
+        browser.look(width, 844, /* isDark= */ false);
+        browser.open(server.page() + "#/streams/user-0000?event=0");
+        browser.await(".set-aside", "This event is parked in the group billing");
+        browser.open(server.page() + GROUP_PAGE);
+        browser.await(PARKED + " summary", "客户 3 parked");
+        browser.await(PARKED, "<b>größe 1 parked, 1 delayed");
+        String positions = browser.evaluate(ROW_POSITIONS);
+
+        browser.click(PARKED + " td button");
+        browser.await("#announcement", "1 stream will be redelivered.");
+        browser.await(PARKED + " tbody tr", "Redelivery requested");
+        assertThat(browser.evaluate(ROW_POSITIONS)).isEqualTo(positions);
+
+        browser.click(".redeliver-all");
+        browser.click("dialog button.main");
+        browser.await("#announcement", "4 streams will be redelivered.");
+        assertThat(browser.evaluate(ROW_POSITIONS)).isEqualTo(positions);
+    }
+
+    @Test
+    void groupPage_withManyReasons_countsAllStreams_andShowsFew() throws IOException {
+        park(1100, n -> "客户-" + n);
+        browser.open(server.page() + GROUP_PAGE);
+        browser.await(PARKED, "1,081 other reasons");
+        assertThat(browser.textOf("[aria-label=Summary]"))
+                .contains("1,100 streams parked. 1 stream delayed.");
+        assertThat(browser.evaluate("document.querySelectorAll('.reasons tbody tr').length"))
+                .isEqualTo("40");
+
+        browser.click("details:last-child summary");
+        browser.click("details:last-child .next");
+        browser.await(PARKED, "21–40 of 1,081");
+        browser.type(".group input", "user-1099");
+        browser.await(PARKED + " tbody", "user-1099");
+    }
+
+    private void park(int streams, IntFunction<String> reasons) throws IOException {
+        for (int n = 0; n < streams; n++) {
+            client.call("EAPPEND", "user-%04d".formatted(n), "OrderPlaced", "{}");
+        }
+        String poll = "EFEED GROUP billing w NAMES 1 OrderPlaced";
+        RespReply page = RespReply.parse(client.call(poll.split(" ")));
+        for (int parked = 0; parked < streams; ) {
+            StringBuilder request = new StringBuilder(poll + " ACK " + page.get("token").text());
+            for (RespReply event : page.get("events").elements()) {
+                request.append(
+                        " REJECT %d %d %s PARK"
+                                .formatted(
+                                        event.get("partition_id").number(),
+                                        event.get("partition_sequence").number(),
+                                        reasons.apply(parked++)));
+            }
+            page = RespReply.parse(client.callWithText(request.toString().split(" ")));
+        }
     }
 
     @Test
     void skip_ofAnEventThatIsNoLongerParked_saysSo() throws IOException {
-        browser.open(server.page() + "#/consumers");
+        browser.open(server.page() + GROUP_PAGE);
         browser.await(PARKED, "Skip");
         browser.click(PARKED + " .skip");
         client.call("EGROUP", "billing", "RETRY");
@@ -157,7 +224,10 @@ final class ConsoleDiagnosisTest {
         clickAll("events", ".events .rows", "OrderPlaced", "");
         clickAll("state?stream=order-7&run=1", ".state .result", "total", "");
         clickAll("health", ".notes", "billing", "");
-        for (String dialog : List.of("", ".skip", ".reset", ".delete")) {
+        for (String dialog : List.of("", ".skip", ".redeliver-all")) {
+            clickAll("consumers?group=billing", PARKED, "Skip", dialog);
+        }
+        for (String dialog : List.of("", ".reset", ".delete")) {
             clickAll("consumers", "[aria-label$='(XREADGROUP)']", "packers", dialog);
         }
         clickAll("deadlines", ".said", "1 pending deadline", "");

@@ -187,15 +187,16 @@ final class MaintenanceStatusTest {
         ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
         try (HeadlessBrowser browser = new HeadlessBrowser()) {
             browser.open(server.page() + "#/consumers");
-            browser.await("[aria-label='Parked streams']", "<i>客户");
-            assertThat(browser.textOf("[aria-label='Consumer groups (EFEED, EPSUB)']"))
-                    .contains("1 stream parked.");
-            browser.click("[aria-label='Parked streams'] button");
+            browser.await("[aria-label='Consumer groups (EFEED, EPSUB)']", "1 stream parked.");
+            browser.click("[aria-label='Consumer groups (EFEED, EPSUB)'] a");
+            browser.await(".reasons", "<i>客户");
+            browser.click(".reasons td button");
             RealCluster.await("it is given out", () -> metrics().contains(metric + "0.0"));
 
             parkStream(metric);
-            browser.await("[aria-label='Parked streams']", "Skip");
-            browser.click("[aria-label='Parked streams'] button.skip");
+            browser.click(".refresh");
+            browser.await(".reasons", "Skip");
+            browser.click(".reasons button.skip");
             browser.await("dialog", "never receive version 0");
             browser.click("dialog button.main");
             RealCluster.await("the event is skipped", () -> metrics().contains(metric + "0.0"));

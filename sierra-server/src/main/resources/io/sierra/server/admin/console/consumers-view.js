@@ -1,9 +1,8 @@
 import {element, emptiness, failure} from './dom.js';
 import {partitionGroupActions} from './group-actions.js';
-import {named} from './question.js';
+import {address} from './place.js';
 import {Repetition} from './repetition.js';
 import {text} from './resp.js';
-import {SetAside} from './set-aside.js';
 import {Table} from './table.js';
 import {count, counted, duration} from './text.js';
 import {troublesOf} from './upkeep.js';
@@ -15,36 +14,27 @@ const OWN = 'console';
 /** Who is connected, what he follows, and how far he is. */
 export class ConsumersView {
     #session;
-    #setAside;
     #workers;
     #repetition = new Repetition(() => this.#look());
     #said = element('p', {class: 'said', role: 'status'});
     #nobody = emptiness('No other clients are connected', element('p', {}, 'Connected clients and their subscriptions appear here.'));
     #subscriptions = new Table('Subscriptions', ['Client', ['Lag'], 'Window', 'Subscribed to', 'Largest lag', ['Sent']]);
-    #groups = new Table('Consumer groups (EFEED, EPSUB)', ['Group', 'Filter', ['Lag'], 'Members', 'State', 'Actions'], {stacks: true});
-    /** The group that the address names, or null to show all groups. */
-    #chosen = null;
-    #choice = element('p', {});
+    #groups = groupTable('Consumer groups (EFEED, EPSUB)');
     #clients = new Table('Clients',
         ['Client', 'User', ['Subscriptions'], 'Last command', 'Idle for', 'Connected for', 'Library']);
 
     constructor(session) {
         this.#session = session;
-        this.#setAside = new SetAside(session);
         this.#workers = new Workers(session);
         this.element = element('section', {class: 'page', 'aria-labelledby': 'consumers-title'},
-            element('h1', {id: 'consumers-title'}, 'Consumers'), this.#said, this.#choice,
-            this.#groups.element, this.#setAside.element, this.#workers.element,
+            element('h1', {id: 'consumers-title'}, 'Consumers'), this.#said,
+            this.#groups.element, this.#workers.element,
             this.#subscriptions.element, this.#clients.element, this.#nobody);
         this.#nobody.hidden = true;
     }
 
-    update(place) {
+    update() {
         document.title = 'Consumers · SierraDB';
-        this.#chosen = place.options.get('group');
-        this.#choice.replaceChildren(...this.#chosen === null ? []
-            : ['Showing the group ', named(this.#chosen), '. ', element('a', {href: '#/consumers'}, 'Show all')]);
-        this.#repetition.stop();
         this.#repetition.start();
     }
 
@@ -54,12 +44,10 @@ export class ConsumersView {
 
     async #look() {
         try {
-            const [all, subscriptions, clients] = await Promise.all([this.#session.call('ESUBS', 'GROUPS'),
+            const [groups, subscriptions, clients] = await Promise.all([this.#session.call('ESUBS', 'GROUPS'),
                 this.#session.call('ESUBS', 'POSITIONS', 3), this.#session.call('CLIENT', 'LIST')]);
-            const groups = all.filter(({group}) => this.#chosen === null || text(group) === this.#chosen);
             const actions = groups.length > 0 && await partitionGroupActions(this.#session, () => this.#look());
             this.#groups.show(groups.map((group) => [...groupRow(group), actions(text(group.group))]));
-            this.#setAside.show(groups);
             this.#show(subscriptions.filter((one) => text(one.name) !== OWN),
                 clientsOf(clients).filter((one) => one.name !== OWN));
             await this.#workers.look();
@@ -97,9 +85,14 @@ function polling({idle_ms: idle, group}) {
         `EFEED${group === undefined ? '' : `, group ${text(group)}`}, idle for ${duration(idle / 1000)}`)];
 }
 
-function groupRow(group) {
+export function groupTable(title) {
+    return new Table(title, ['Group', 'Filter', ['Lag'], 'Members', 'State', 'Actions'], {stacks: true});
+}
+
+export function groupRow(group) {
     const troubles = troublesOf(group);
-    return [text(group.group), filterOf(group.filter), count(group.lag),
+    const name = text(group.group);
+    return [element('a', {href: address('consumers', null, {group: name})}, name), filterOf(group.filter), count(group.lag),
         group.members.map((one) => `${text(one.name) || 'unnamed'}: ${counted(one.partitions, 'partition')}`).join(', ') || 'none',
         troubles.length > 0 ? element('strong', {class: 'warning'}, troubles.join(' ')) : 'ok'];
 }

@@ -25,6 +25,15 @@ export function failure(problem, again) {
         again && element('button', {type: 'button', click: again}, 'Try again'));
 }
 
+const ANNOUNCEMENT_MILLIS = 10_000;
+
+/** Shows the result of an action in an overlay, which moves nothing. */
+export function announce(words, hasFailed = false) {
+    const message = element('p', {class: hasFailed ? 'problem' : 'deadline'}, words);
+    document.getElementById('announcement').replaceChildren(message);
+    setTimeout(() => message.remove(), ANNOUNCEMENT_MILLIS);
+}
+
 /** Says why there is nothing. */
 export function emptiness(title, ...more) {
     return element('div', {class: 'empty'}, element('h2', {}, title), ...more);

@@ -7,6 +7,7 @@ import {element, failure} from './dom.js';
 import {EraseButton} from './erase-button.js';
 import {eventById, isErased, pageOf, titleOf, transactionOf} from './events.js';
 import {address, changed} from './place.js';
+import {failureNotices} from './set-aside.js';
 import {counted, isRecent, time} from './text.js';
 
 export const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
@@ -60,9 +61,14 @@ export class EventView {
                 throw new Error(`The stream has no version ${version}.`);
             }
             this.#show(event);
+            const header = this.#content.firstChild;
             const together = await transactionOf(this.#session, event);
             if (wanted === this.#shown && together.length > 1) {
                 this.#content.append(this.#transaction(event, together));
+            }
+            const notices = await failureNotices(this.#session, event);
+            if (header.isConnected) {
+                header.after(...notices);
             }
         } catch (problem) {
             if (wanted === this.#shown) {

@@ -1,4 +1,4 @@
-import {choice, element, field} from './dom.js';
+import {announce, choice, element, field} from './dom.js';
 import {mayRun} from './permissions.js';
 import {Question, nameInput, named} from './question.js';
 
@@ -36,18 +36,18 @@ function askToReset(target, reset, onChanged) {
     const describe = () => effect.replaceChildren('The group ', ...nameOf(target),
         position.value === 'start' ? ' will receive all events again, including events that it has already processed.'
             : ' will skip all events that it has not received yet.',
-        target.stream === undefined ? ' Its list of parked streams will be cleared.' : ' Its pending entries stay pending.');
+        target.stream === undefined ? ' Its list of parked and delayed streams will be cleared.' : ' Its pending entries stay pending.');
     const position = choice({name: 'position', change: describe}, POSITIONS, 'start');
     describe();
     confirmByName(target, 'Reset', [field('Move the checkpoint to', position), effect],
-        () => reset(position.value === 'start').then(onChanged));
+        () => reset(position.value === 'start').then(() => announce('The group was reset.')).then(onChanged));
 }
 
 function askToDelete(target, remove, onChanged) {
     confirmByName(target, 'Delete', [element('p', {}, 'The group ', ...nameOf(target),
         target.stream === undefined ? ' will permanently lose its checkpoint. Stop its members first.'
             : ' will permanently lose its checkpoint and its list of pending entries.',
-        ' No events are deleted.')], () => remove().then(onChanged));
+        ' No events are deleted.')], () => remove().then(() => announce('The group was deleted.')).then(onChanged));
 }
 
 function confirmByName({group}, verb, parts, act) {

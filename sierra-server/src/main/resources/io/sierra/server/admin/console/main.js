@@ -3,6 +3,7 @@ import {ConsumersView} from './consumers-view.js';
 import {DeadlinesView} from './deadlines-view.js';
 import {element, failure} from './dom.js';
 import {EventsView} from './events-view.js';
+import {GroupView} from './group-view.js';
 import {HealthView} from './health-view.js';
 import {loginForm} from './login.js';
 import {placeOf} from './place.js';
@@ -40,9 +41,10 @@ function show() {
         location.replace('#/streams');
         return;
     }
-    if (current?.name !== place.view) {
+    const View = place.view === 'consumers' && place.options.has('group') ? GroupView : VIEWS[place.view][1];
+    if (current?.View !== View) {
         current?.view.close();
-        current = {name: place.view, view: new VIEWS[place.view][1](session)};
+        current = {View, view: new View(session)};
         content.replaceChildren(current.view.element);
     }
     for (const link of document.querySelectorAll('#views a')) {

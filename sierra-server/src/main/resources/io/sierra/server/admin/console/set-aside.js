@@ -1,72 +1,142 @@
-import {element, failure} from './dom.js';
+import {announce, element, emptiness} from './dom.js';
 import {address} from './place.js';
 import {Question, named} from './question.js';
 import {text} from './resp.js';
 import {Table} from './table.js';
-import {count, time} from './text.js';
+import {count, counted, time} from './text.js';
 
-const COLUMNS = ['Group', 'Event', 'Reason', ['Deliveries'], 'Next attempt'];
+const COLUMNS = ['Event', 'Reason', ['Deliveries'], 'Next attempt'];
+const MAX_REASONS = 20;
+const PAGE_ROWS = 20;
 
 /** Explains a failure that has no reason from a member. */
 const CAUSES = {
     unacknowledged: 'Not acknowledged: the member crashed, timed out or polled without ACK.',
-    parked_limit: 'Rejected while the group has the maximum number of parked streams.',
+    parked_limit: 'The group is at its limit of parked and delayed streams.',
     rejected: 'Rejected. The reason is erased or unavailable.',
 };
 
-/** The parked streams of consumer groups, each with buttons to redeliver or skip its poison event. */
+/** A snapshot of a group's parked and delayed streams, by reason. An action marks its rows instead of removing them. */
 export class SetAside {
     #session;
-    #table = new Table('Parked streams', [...COLUMNS, 'Parked since', 'Actions'], {stacks: true});
-    #pauses = new Table('Paused members', [...COLUMNS, 'Member'], {stacks: true});
-    #said = element('div', {});
+    #group;
+    #streams;
+    #mayChange;
+    element = element('div', {class: 'reasons'});
 
-    constructor(session) {
+    /** @param streams as ESUBS GROUP returns them */
+    constructor(session, group, streams, mayChange) {
         this.#session = session;
-        this.element = element('div', {}, this.#pauses.element, this.#table.element, this.#said);
+        this.#group = group;
+        this.#mayChange = mayChange;
+        this.#streams = streams.map((one) => ({...one, stream_id: text(one.stream_id), reason: reasonOf(one)}))
+            .sort((a, b) => isParked(b) - isParked(a) || a.time - b.time);
     }
 
-    /** @param groups as ESUBS GROUPS has them */
-    show(groups) {
-        this.#table.show(groups.flatMap(({group, set_aside: streams = []}) => streams.map((one) => this.#row(text(group), one))));
-        this.#pauses.show(groups.flatMap(({group, pauses = []}) =>
-            pauses.map((one) => [...failureCells(text(group), one), text(one.member ?? '') || 'unnamed'])));
+    /** Shows the streams whose id or reason contains a text. The rarest reasons share one section. */
+    show(search) {
+        const found = this.#streams.filter((one) => one.stream_id.includes(search) || one.reason.includes(search));
+        const sections = [...Map.groupBy(found, (one) => one.reason)].sort(([, a], [, b]) => b.length - a.length);
+        const rare = new Map(sections.splice(MAX_REASONS));
+        if (rare.size > 0) {
+            sections.push([counted(rare.size, 'other reason'), found.filter((one) => rare.has(one.reason))]);
+        }
+        this.element.replaceChildren(...found.length === 0 ? [emptiness('No streams match')]
+            : sections.map(([title, streams]) => this.#section(title, streams, found.length <= PAGE_ROWS || sections.length === 1)));
     }
 
-    #row(group, parked) {
-        const [stream, version] = [text(parked.stream_id), parked.stream_version];
-        return [...failureCells(group, parked), element('time', {}, time(parked.time)),
-            [giveOutButton(this.#said, () => this.#session.call('EGROUP', group, 'RETRY', stream)),
-                element('button', {type: 'button', class: 'skip', click: () => this.#askToSkip(group, stream, version)}, 'Skip …')]];
+    /** Redelivers one stream, or all without an argument, and describes the result. */
+    async redeliver(stream) {
+        const total = Number(await this.#session.call('EGROUP', this.#group, 'RETRY', ...stream ? [stream] : []));
+        this.#streams.filter((one) => !stream || one.stream_id === stream).forEach((one) => mark(one, total > 0 ? 'Redelivery requested' : 'No longer waiting'));
+        return total > 0 ? `${counted(total, 'stream')} will be redelivered.` : 'Nothing to redeliver: no longer parked or delayed.';
     }
 
-    #askToSkip(group, stream, version) {
+    #section(title, streams, open) {
+        const table = new Table('Parked and delayed streams', [...COLUMNS, 'Failed at', 'Actions'], {stacks: true});
+        const pager = element('p', {class: 'buttons', hidden: streams.length <= PAGE_ROWS});
+        const turn = (first) => {
+            const end = Math.min(first + PAGE_ROWS, streams.length);
+            table.show(streams.slice(first, end).map((one) => this.#row(one)));
+            pager.replaceChildren(element('button', {type: 'button', disabled: first === 0, click: () => turn(first - PAGE_ROWS)}, 'Previous'),
+                element('button', {type: 'button', class: 'next', disabled: end === streams.length, click: () => turn(end)}, 'Next'),
+                element('small', {}, `${count(first + 1)}–${count(end)} of ${count(streams.length)}`));
+        };
+        turn(0);
+        const parked = streams.filter(isParked).length;
+        const totals = [parked > 0 && `${count(parked)} parked`, parked < streams.length && `${count(streams.length - parked)} delayed`];
+        return element('details', {open, class: title === streams[0].reason && 'one-reason'},
+            element('summary', {}, element('bdi', {class: 'reason'}, title), ' ',
+                element('small', {class: parked > 0 && 'warning'}, totals.filter(Boolean).join(', '))), pager, table.element);
+    }
+
+    #row(failed) {
+        failed.output = element('span', {class: 'outcome'}, failed.outcome);
+        return [...failureCells(failed), element('time', {}, time(failed.time)), !this.#mayChange ? '' : [failed.output,
+            giveOutButton(() => this.redeliver(failed.stream_id)),
+            element('button', {type: 'button', class: 'skip', click: () => this.#askToSkip(failed)}, 'Skip …')]];
+    }
+
+    #askToSkip(failed) {
+        const [group, stream, version] = [this.#group, failed.stream_id, failed.stream_version];
         const effect = element('p', {}, 'The group ', named(group), ` will never receive version ${count(version)} of the stream `,
             named(stream), '. It continues with the later events of the stream.');
         const skip = async () => {
             if (Number(await this.#session.call('EGROUP', group, 'SKIP', stream, 'VERSION', version)) === 0) {
-                throw new Error('Nothing was skipped: this event is being redelivered, or is no longer parked.');
+                throw new Error('Nothing was skipped: this event is being redelivered, or is no longer parked or delayed.');
             }
+            mark(failed, 'Skipped');
+            announce('The event was skipped.');
         };
         new Question([effect], skip).show('Skip this event?', 'Skip event');
     }
 }
 
-function failureCells(group, failed) {
-    const {stream_id: stream, stream_version: version, partition_key: key, event_name: name, reason, cause, deliveries} = failed;
+function mark(failed, outcome) {
+    failed.outcome ??= outcome;
+    failed.output?.replaceChildren(failed.outcome);
+}
+
+function isParked(failed) {
+    return !failed.next_attempt;
+}
+
+function reasonOf({reason, cause}) {
+    return text(reason ?? CAUSES[text(cause)] ?? '') || 'No reason given.';
+}
+
+/** Omits the pauses without an end, which the group's state explains. */
+export function pauseTable(pauses) {
+    const table = new Table('Paused members', [...COLUMNS, 'Member'], {stacks: true});
+    table.show(pauses.filter((one) => one.next_attempt).map((one) => [...failureCells(one), text(one.member ?? '') || 'unnamed']));
+    return table.element;
+}
+
+/** Returns a notice for each group that has parked or delayed an event. Returns none if ESUBS fails, as it does without permission. */
+export async function failureNotices(session, {stream_id: stream, stream_version: version, partition_id: partition}) {
+    const groups = await session.call('ESUBS', 'GROUPS', 'STREAM', stream).catch(() => []);
+    return groups.flatMap(({group, set_aside: streams = []}) => streams
+        .filter((one) => one.partition_id === partition && one.stream_version === version)
+        .map((one) => element('div', {class: isParked(one) ? 'set-aside problem' : 'set-aside deadline'}, element('p', {},
+            `This event is ${isParked(one) ? 'parked' : `delayed until ${time(one.next_attempt)}`} in the group `,
+            element('a', {href: address('consumers', null, {group: text(group), find: stream})}, named(text(group))),
+            ': ', element('bdi', {}, reasonOf(one))))));
+}
+
+function failureCells(failed) {
+    const {stream_id: stream, stream_version: version, partition_key: key, event_name: name, deliveries} = failed;
     const event = stream === undefined ? `partition ${failed.partition_id}` : [
         element('a', {href: address('streams', text(stream), {key: key && text(key), event: version})}, element('bdi', {}, text(name ?? '') || 'Event')),
         element('small', {}, element('bdi', {}, text(stream)), `, version ${count(version)}`)];
-    return [group, event, element('bdi', {class: 'reason'}, reason === undefined ? CAUSES[text(cause)] ?? '' : text(reason)),
-        deliveries ? count(deliveries) : '–', failed.next_attempt ? element('time', {}, time(failed.next_attempt)) : 'After Redeliver'];
+    return [event, element('bdi', {class: 'reason'}, reasonOf(failed)),
+        deliveries ? count(deliveries) : '–', failed.next_attempt ? element('time', {}, time(failed.next_attempt)) : 'None (parked)'];
 }
 
-/** @param said where a refusal is shown */
-export function giveOutButton(said, giveOut) {
-    const button = element('button', {type: 'button', click: async () => {
+/** @param giveOut asynchronous; returns the confirmation */
+export function giveOutButton(giveOut, disabled = false) {
+    const button = element('button', {type: 'button', disabled, click: async () => {
         button.disabled = true;
-        said.replaceChildren();
-        await giveOut().catch((problem) => said.replaceChildren(failure(problem)));
+        await giveOut().then(announce, (problem) => announce(problem.message, true));
         button.disabled = false;
     }}, 'Redeliver');
     return button;

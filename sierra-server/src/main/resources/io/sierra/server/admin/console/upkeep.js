@@ -190,8 +190,8 @@ function groupLines(ofPartitions, ofStreams, showsTroubles) {
     const shown = groups
         .toSorted((a, b) => Math.sign(b.troubles.length) - Math.sign(a.troubles.length) || b.lag - a.lag)
         .slice(0, MOST_GROUPS)
-        .map(({group, lag, detail, troubles}) => line(
-            [element('a', {href: address('consumers', null, {group: text(group)})}, text(group)), `: ${counted(lag, 'event')} behind`],
+        .map(({group, stream_id: stream, lag, detail, troubles}) => line(
+            [element('a', {href: address('consumers', null, {group: stream ? null : text(group)})}, text(group)), `: ${counted(lag, 'event')} behind`],
             showsTroubles && troubles.length > 0, detail, ...showsTroubles ? troubles : []));
     if (groups.length > MOST_GROUPS) {
         shown.push(element('li', {}, element('a', {href: '#/consumers'}, `and ${count(groups.length - MOST_GROUPS)} more`)));
@@ -200,16 +200,16 @@ function groupLines(ofPartitions, ofStreams, showsTroubles) {
 }
 
 /** What is wrong with a group of ESUBS GROUPS, in sentences. */
-export function troublesOf({members, unreadable, last_timeout: timeout, set_aside: aside = [], pauses = []}) {
-    const delayed = aside.filter((one) => one.next_attempt).length;
+export function troublesOf({members, unreadable, last_timeout: timeout, parked_streams: parked, delayed_streams: delayed, pauses = []}) {
     return [
         members.length === 0 && 'The group has no members.',
         ...members.filter(({hang}) => hang).map(({hang}) => `${text(hang.client)} is stalled: no acknowledgment for ${since(hang.time)}.`),
         timeout && Date.now() - timeout.time < RECENT_TIMEOUT_MILLIS
             && `${text(timeout.client)} timed out ${since(timeout.time)} ago, and its partitions were reassigned.`,
-        aside.length > delayed && `${counted(aside.length - delayed, 'stream')} parked.`,
+        parked > 0 && `${counted(parked, 'stream')} parked.`,
         delayed > 0 && `${counted(delayed, 'stream')} delayed.`,
-        ...pauses.map(({member, stream_id: stream, partition_id: partition, next_attempt: end}) =>
+        pauses.some((one) => !one.next_attempt) && 'The group is at its limit of parked and delayed streams, and delivers only retries.',
+        ...pauses.filter((one) => one.next_attempt).map(({member, stream_id: stream, partition_id: partition, next_attempt: end}) =>
             `${text(member ?? '') || 'Delivery'} is paused until ${clock(end)} by ${stream ? `stream ${text(stream)}` : `partition ${partition}`}.`),
         unreadable && `No member can read ${unreadable.length === 1 ? `partition ${unreadable[0]}` : counted(unreadable.length, 'partition')}.`,
     ].filter(Boolean);

@@ -3,7 +3,7 @@ import {streamGroupActions} from './group-actions.js';
 import {text} from './resp.js';
 import {giveOutButton} from './set-aside.js';
 import {Table} from './table.js';
-import {count} from './text.js';
+import {count, counted} from './text.js';
 
 const SHOWN_IDS = 3;
 
@@ -16,12 +16,11 @@ export class Workers {
     #session;
     #table = new Table('Consumer groups (XREADGROUP)', ['Stream', 'Group', ['Lag'], ['Pending'], ['Consumers'], 'Parked', 'Actions'],
         {stacks: true});
-    #said = element('div', {});
     #problem = element('div', {});
 
     constructor(session) {
         this.#session = session;
-        this.element = element('div', {}, this.#table.element, this.#said, this.#problem);
+        this.element = element('div', {}, this.#table.element, this.#problem);
     }
 
     /** Shows its own failure, as the rest of the page does not depend on it. */
@@ -41,7 +40,7 @@ export class Workers {
         return [element('bdi', {}, stream), element('bdi', {}, group), count(lag), count(pending), count(consumers),
             aside === 0 ? 'none' : [element('strong', {class: 'warning'}, count(aside)),
                 element('small', {}, ids.map(text).join(', ') + (aside > ids.length ? ', …' : ''))],
-            [...aside === 0 ? [] : [giveOutButton(this.#said, () => this.#giveOut(stream, group))], ...actions(stream, group)]];
+            [giveOutButton(() => this.#giveOut(stream, group), aside === 0), ...actions(stream, group)]];
     }
 
     /** Asks anew, so that nothing is taken from a worker that has it by now. */
@@ -52,5 +51,6 @@ export class Workers {
             const some = ids.slice(first, first + BATCH_IDS);
             await this.#session.call('XNACK', stream, group, 'FAIL', 'IDS', some.length, ...some, 'RETRYCOUNT', 0);
         }
+        return `${counted(ids.length, 'entry', 'entries')} will be redelivered.`;
     }
 }
