@@ -128,9 +128,12 @@ final class RemoteReadClient implements AutoCloseable {
             Map<Integer, ReadRequest> requests = new HashMap<>();
             byNode(left, needed, attempt)
                     .forEach((node, held) -> requests.put(node, search.about(held)));
-            for (Map.Entry<Integer, ReadResponse> asked : askConcurrently(requests).entrySet()) {
+            long waitNanos = waitNanos(left.getFirst().partitionId(), start + timeout.toNanos());
+            for (Map.Entry<Integer, ReadResponse> asked :
+                    askConcurrently(requests, ReadResponse.SMALL_BYTES, waitNanos).entrySet()) {
                 ReadRequest request = Objects.requireNonNull(requests.get(asked.getKey()));
-                switch (repeatIfLarge(asked.getKey(), request, asked.getValue(), timeout)) {
+                switch (repeatIfLarge(
+                        asked.getKey(), request, asked.getValue(), timeout, waitNanos)) {
                     case ReadResponse.Found found -> {
                         answers.add(found);
                         if (isEnough.test(found)) {
@@ -156,6 +159,19 @@ final class RemoteReadClient implements AutoCloseable {
             throw new IllegalArgumentException("a remote read requires at least one partition");
         }
         return answers;
+    }
+
+    /**
+     * Returns how long to wait for a response. Once every live replica has timed out, the replicas
+     * share the remaining time, because a slow read would never finish if it kept being restarted.
+     */
+    private long waitNanos(int partitionId, long deadlineNanos) {
+        long now = System.nanoTime();
+        List<Integer> live =
+                known.holdersOf(partitionId).stream().filter(node -> !known.isGone(node)).toList();
+        return !live.isEmpty() && live.stream().allMatch(node -> isPenalized(node, now))
+                ? Math.max(RESPONSE_TIMEOUT_NANOS, (deadlineNanos - now) / live.size())
+                : RESPONSE_TIMEOUT_NANOS;
     }
 
     private void pauseOrThrow(
@@ -243,7 +259,7 @@ final class RemoteReadClient implements AutoCloseable {
 
     /** Repeats a request with reserved memory if its response would contain a large event. */
     private ReadResponse repeatIfLarge(
-            int node, ReadRequest request, ReadResponse first, Duration timeout)
+            int node, ReadRequest request, ReadResponse first, Duration timeout, long waitNanos)
             throws IOException {
         ReadResponse response = first;
         if (!(response instanceof ReadResponse.TooLarge(int lengthBytes))) {
@@ -253,7 +269,8 @@ final class RemoteReadClient implements AutoCloseable {
         try {
             response =
                     Objects.requireNonNull(
-                            askConcurrently(Map.of(node, request), lengthBytes).get(node));
+                            askConcurrently(Map.of(node, request), lengthBytes, waitNanos)
+                                    .get(node));
             if (response instanceof ReadResponse.Found found) {
                 reservation.retain();
                 return new ReadResponse.Found(found.value(), found.events(), reservation);
@@ -294,11 +311,11 @@ final class RemoteReadClient implements AutoCloseable {
     /** Sends one request to each node, and then waits for all responses. */
     Map<Integer, ReadResponse> askConcurrently(Map<Integer, ReadRequest> requests)
             throws IOException {
-        return askConcurrently(requests, ReadResponse.SMALL_BYTES);
+        return askConcurrently(requests, ReadResponse.SMALL_BYTES, RESPONSE_TIMEOUT_NANOS);
     }
 
     private Map<Integer, ReadResponse> askConcurrently(
-            Map<Integer, ReadRequest> requests, int eventBytes) throws IOException {
+            Map<Integer, ReadRequest> requests, int eventBytes, long waitNanos) throws IOException {
         List<InFlightRequest> sent = new ArrayList<>();
         try {
             for (Map.Entry<Integer, ReadRequest> request : requests.entrySet()) {
@@ -310,7 +327,7 @@ final class RemoteReadClient implements AutoCloseable {
                                 new CompletableFuture<>()));
                 send(sent.getLast(), request.getValue());
             }
-            long deadline = System.nanoTime() + RESPONSE_TIMEOUT_NANOS;
+            long deadline = System.nanoTime() + waitNanos;
             Map<Integer, ReadResponse> responses = new HashMap<>();
             for (InFlightRequest asked : sent) {
                 responses.put(asked.node, await(asked, deadline));

@@ -40,9 +40,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -75,6 +77,8 @@ final class RemotePartitionsTest {
     private final List<ReadRequest> sent = new CopyOnWriteArrayList<>();
     private int partitionId;
     private volatile boolean areOld;
+    private volatile boolean areSlow;
+    private Duration timeout = Duration.ofMillis(200);
     private volatile boolean ignoreLimits;
     private final AtomicInteger largeResponses = new AtomicInteger();
     private final List<EventId> ids = new ArrayList<>();
@@ -121,7 +125,7 @@ final class RemotePartitionsTest {
                 store::failureOf,
                 store::eraseStatus,
                 (to, message) -> send(node, to, message),
-                Duration.ofMillis(200),
+                timeout,
                 new LargeResponseBudget(LARGE_BYTES * 3L / 2));
     }
 
@@ -143,6 +147,10 @@ final class RemotePartitionsTest {
                     return true;
                 }
             }
+        } else if (areSlow) {
+            CompletableFuture.delayedExecutor(1_100, TimeUnit.MILLISECONDS)
+                    .execute(() -> nodes.get(to).onMessage(from, message));
+            return true;
         } else if (message.length > LARGE_BYTES) {
             largeResponses.incrementAndGet();
         }
@@ -172,6 +180,20 @@ final class RemotePartitionsTest {
 
     private static List<Long> upTo(long end) {
         return LongStream.range(0, end).boxed().toList();
+    }
+
+    @Test
+    void readThatTakesOverASecond_isNotRestartedForever() throws IOException {
+        timeout = Duration.ofSeconds(20);
+        nodes.set(0, open(0, stores.getFirst())).close();
+        MessageWriter metadata = new MessageWriter(1).code(MessageKinds.METADATA);
+        new PartitionMetadata(partitionId, 1, 1025, 1, EVENTS, EVENTS, List.of(1)).write(metadata);
+        nodes.getFirst().onMessage(1, metadata.toBytes());
+        areSlow = true;
+
+        assertThat(reader().streamVersion(STREAM, STREAM.defaultPartitionKey(), EVENTS))
+                .isEqualTo(EVENTS - 1);
+        assertThat(questions.get()).isLessThanOrEqualTo(2);
     }
 
     @Test
