@@ -56,6 +56,7 @@
     <build.folder>target</build.folder>
 
     <agrona.version>2.6.0</agrona.version>
+    <pcollections.version>5.0.0</pcollections.version>
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <aws-sdk.version>2.59.7</aws-sdk.version>
@@ -196,6 +197,11 @@
         <groupId>org.agrona</groupId>
         <artifactId>agrona</artifactId>
         <version>${agrona.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.pcollections</groupId>
+        <artifactId>pcollections</artifactId>
+        <version>${pcollections.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>

@@ -31,7 +31,9 @@ public enum Capability {
     @Internal
     SEVERAL_PREFIXES(Protocol.WITH_REJECTIONS, "several STREAMPREFIX options in a consumer group"),
     @Internal
-    FILTER_ROLLBACK(Protocol.WITH_REJECTIONS, "a lower FILTERVERSION");
+    FILTER_ROLLBACK(Protocol.WITH_REJECTIONS, "a lower FILTERVERSION"),
+    @Internal
+    GROUP_CHANGES(Protocol.WITH_GROUP_CHANGES, "more than 100 failed streams in a consumer group");
 
     private final int protocol;
     private final String title;

@@ -95,8 +95,11 @@ public record Protocol(int newest, int oldest) {
     /** First version in which nodes preserve a consumer group's rejections and filter history. */
     static final int WITH_REJECTIONS = 9;
 
+    /** First version that reads a consumer group's state from a snapshot and its changes. */
+    static final int WITH_GROUP_CHANGES = 10;
+
     /** The range that this release supports. */
-    public static final Protocol OWN = new Protocol(9, 1);
+    public static final Protocol OWN = new Protocol(10, 1);
 
     /** Assumed for nodes that report no range, which predate version 2. */
     static final Protocol FIRST = new Protocol(1, 1);

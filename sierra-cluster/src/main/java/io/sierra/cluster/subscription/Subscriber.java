@@ -1,7 +1,10 @@
 package io.sierra.cluster.subscription;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.EventVisitor;
+import java.io.IOException;
 
 /** Receives the events of a {@link Subscription}. Calls never overlap. */
 public interface Subscriber {
@@ -22,6 +25,18 @@ public interface Subscriber {
      */
     default boolean hasRoomInWindow() {
         return true;
+    }
+
+    /**
+     * Lets the subscriber pass one earlier event to {@code delivery}, which gives the event the
+     * next cursor. Called between reads while the window is open.
+     *
+     * @param hasBacklog true if new events may be waiting
+     * @return true if the call has made progress
+     */
+    @Internal
+    default boolean redeliver(boolean hasBacklog, EventVisitor delivery) throws IOException {
+        return false;
     }
 
     /** Called, if requested, whenever all committed events have been delivered. */

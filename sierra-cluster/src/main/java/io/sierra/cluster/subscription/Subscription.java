@@ -239,6 +239,7 @@ public final class Subscription implements Feed {
         private boolean full;
 
         private final EventVisitor visitor = this::onEvent;
+        private final EventVisitor redelivery = this::send;
 
         /** Whether a matching event was held back because the window is closed. */
         private boolean windowClosed;
@@ -378,7 +379,9 @@ public final class Subscription implements Feed {
             }
             boolean canContinue = true;
             while (canContinue && budget > 0 && failure.get() == null && tasks.isEmpty()) {
-                canContinue = subscriber.isReady() && !reportIfCaughtUp() && readNext();
+                canContinue =
+                        subscriber.isReady()
+                                && (redeliver() || (!reportIfCaughtUp() && readNext()));
                 if (full) {
                     full = false;
                     subscriber.flush();
@@ -422,6 +425,21 @@ public final class Subscription implements Feed {
                 return false;
             }
             return true;
+        }
+
+        private boolean redeliver() throws IOException {
+            try {
+                boolean hasProgressed =
+                        window.isOpenFor(nextCursor)
+                                && subscriber.redeliver(sources.hasQueued(), redelivery);
+                budget -= hasProgressed ? SOURCE_COST : 0;
+                return hasProgressed;
+            } catch (IOException e) {
+                if (isDelivering || e instanceof SharedThreads.InArchiveException) {
+                    throw e;
+                }
+                return false; // the subscriber tries again later
+            }
         }
 
         private boolean isNextLoading() {
@@ -511,16 +529,19 @@ public final class Subscription implements Feed {
         private boolean onEvent(EventView event) {
             budget--;
             boolean wanted = filter.matches(event);
-            long cursor = nextCursor;
-            windowClosed = wanted && !(window.isOpenFor(cursor) && subscriber.hasRoomInWindow());
+            windowClosed =
+                    wanted && !(window.isOpenFor(nextCursor) && subscriber.hasRoomInWindow());
             if (windowClosed) {
                 return false;
             }
             Objects.requireNonNull(current).advancePast(event);
             moved = true;
-            if (!wanted) {
-                return budget > 0;
-            }
+            return wanted ? send(event) : budget > 0;
+        }
+
+        private boolean send(EventView event) {
+            long cursor = nextCursor;
+            moved = true;
             nextCursor = cursor + 1;
             heartbeat.onSent();
             isDelivering = true;

@@ -8,6 +8,7 @@ import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Timeout;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.groups.Groups.Status;
+import io.sierra.server.groups.internal.GroupReport;
 import io.sierra.server.internal.PartitionEnds;
 import java.io.IOException;
 import java.util.Map;
@@ -45,7 +46,7 @@ final class GroupMetrics {
         boolean isLagKnown = PartitionEnds.areKnown(node);
         GroupMetrics all = new GroupMetrics();
         try {
-            groups.forEachNearbyWithDelayed(all::add);
+            groups.forEachNearbyWithCounts(all::add);
         } catch (IOException | RuntimeException e) {
             LOG.debug("omitting consumer group metrics: the groups cannot be read", e);
             return;
@@ -88,13 +89,13 @@ final class GroupMetrics {
                 all.timeouts);
     }
 
-    private void add(Status status, int delayedStreams) {
+    private void add(Status status, GroupReport.Counts counts) {
         Group group = status.group();
         lags.put(status.name(), status.lag());
         members.put(status.name(), group.members().size());
         unreadable.put(status.name(), group.unreadable().size());
-        parked.put(status.name(), group.waiting().size() - delayedStreams);
-        delayed.put(status.name(), delayedStreams);
+        parked.put(status.name(), counts.parked());
+        delayed.put(status.name(), counts.delayed());
         for (Member member : group.members()) {
             Hang hang = member.hang();
             if (hang != null && hangs.size() < MAX_STALLED_MEMBERS) {

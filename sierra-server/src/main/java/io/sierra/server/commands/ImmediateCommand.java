@@ -20,10 +20,15 @@ public abstract class ImmediateCommand implements ServerCommand {
             return new Request.Now(() -> write(lines, client.reply()));
         }
         Arguments request = words.request();
-        Runnable answer = () -> answer(request, client);
+        Runnable answer = () -> answer(words, client);
         return appends(request)
                 ? new Request.Now(answer, client::hasRequestsUnderWay)
                 : new Request.Now(answer);
+    }
+
+    /** Like {@link #answer(Arguments, Client)}, for a command that parses options. */
+    protected void answer(Words words, Client client) {
+        answer(words.request(), client);
     }
 
     /** Returns true if the request makes the server append, and so must keep its pipeline order. */

@@ -10,7 +10,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.sierra.protocol.event.internal.ReasonRecord;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.SystemStreamKind;
-import io.sierra.server.groups.internal.GroupReport;
+import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.GroupReport.Cause;
 import io.sierra.server.groups.internal.GroupReport.Contents;
 import io.sierra.server.groups.internal.GroupReport.Failed;
@@ -19,9 +19,7 @@ import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -39,12 +37,12 @@ final class FailedEventReader {
     }
 
     /** Returns true if a parked event is known to be trimmed. An erased event still exists. */
-    boolean isDeleted(int partitionId, AsideStream stream) {
+    boolean isDeleted(int partitionId, FailedStream stream) {
         return read(partitionId, stream.sequence(), _ -> true).isEmpty() && isReadable(partitionId);
     }
 
     /** Returns true if a filter is known not to select a parked event. */
-    boolean isExcluded(int partitionId, AsideStream stream, Group.Filter filter) {
+    boolean isExcluded(int partitionId, FailedStream stream, Group.Filter filter) {
         return SystemStreamKind.of(stream.id()) == null
                 && read(partitionId, stream.sequence(), event -> !filter.selects(event))
                         .orElse(false);
@@ -54,51 +52,27 @@ final class FailedEventReader {
         return !unreadable.contains(partitionId);
     }
 
-    GroupReport reportOf(Group group, GroupOptions options, long nowMillis) {
-        List<Failed> parked = new ArrayList<>();
-        List<Failed> pauses = new ArrayList<>();
-        for (int id = 0; id < group.partitions().size(); id++) {
-            Group.Share share = group.partitions().get(id);
-            for (AsideStream stream : share.aside().streams()) {
-                if (stream.isWaiting()) {
-                    parked.add(describe(id, stream, options.noteOf(id, stream), group));
-                }
-            }
-            if (RedeliveryBackoff.pauses(
-                    share.aside(), group, options.backoffMillis(), nowMillis)) {
-                pauses.add(describePause(id, share, group));
-            }
-        }
-        return new GroupReport(
-                options.filter(),
-                options.history().rolledBackFrom(),
-                options.backoffMillis(),
-                parked,
-                pauses);
-    }
-
-    private Failed describe(
-            int partitionId, AsideStream stream, @Nullable RejectionNote note, Group group) {
+    Failed describe(int partitionId, FailedStream stream, Group group) {
+        FailedStream.Attempts attempts = stream.attempts();
+        String reason =
+                attempts.reason() != null && attempts.endsWithRejection()
+                        ? reasonOf(partitionId, stream, attempts.reason().sequence())
+                        : null;
         return new Failed(
                 partitionId,
-                note == null ? Cause.UNACKNOWLEDGED : Cause.REJECTED,
-                note == null ? group.maxDeliveries() : note.deliveries(),
-                stream.atMillis(),
-                note == null ? 0 : note.retryAtMillis(),
+                attempts.endsWithRejection() ? Cause.REJECTED : Cause.UNACKNOWLEDGED,
+                attempts.deliveries() == 0 ? group.maxDeliveries() : attempts.deliveries(),
+                stream.failedMillis(),
+                stream.dueMillis(),
                 /* member= */ null,
                 stream.id(),
                 stream.version(),
-                contentsOf(
-                        partitionId,
-                        stream.sequence(),
-                        note == null
-                                ? null
-                                : reasonOf(partitionId, stream, note.reasonSequence())));
+                contentsOf(partitionId, stream.sequence(), reason));
     }
 
     /** Checks the record, because a restore or a recovery may have reused its sequence. */
-    private @Nullable String reasonOf(int partitionId, AsideStream stream, long sequence) {
-        if (sequence == RejectionNote.NO_REASON || sequence >= reader.watermark(partitionId)) {
+    private @Nullable String reasonOf(int partitionId, FailedStream stream, long sequence) {
+        if (sequence >= reader.watermark(partitionId)) {
             return null;
         }
         StreamId reasons = ReasonRecord.streamOf(StreamId.of(stream.id()));
@@ -114,7 +88,7 @@ final class FailedEventReader {
                 .orElse(null);
     }
 
-    private Failed describePause(int partitionId, Group.Share share, Group group) {
+    Failed describePause(int partitionId, Group.Share share, Group group) {
         SetAside aside = share.aside();
         Group.Member owner = share.owner() == null ? null : group.memberOf(share.owner());
         Contents contents = contentsOf(partitionId, aside.blamed(), /* reason= */ null);

@@ -5,13 +5,16 @@ import static io.sierra.storage.read.internal.EventViews.tombstoneOf;
 
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.groups.Group.Share;
+import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EventView;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
+import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -90,15 +93,25 @@ record FilterHistory(
         List<Share> shares = new ArrayList<>();
         for (Share old : saved.partitions()) {
             SetAside now = group.partitions().get(shares.size()).aside();
-            List<AsideStream> streams =
-                    old.aside().streams().stream()
-                            .map(stream ->
-                                    stream.isWaiting() && now.streams().contains(stream)
-                                            ? stream
-                                            : stream.with(AsideStream.State.DUE, stream.sequence()))
-                            .toList();
+            FailedStreams streams =
+                    old.failed()
+                            .changing(
+                                    old.failed().all(),
+                                    stream -> {
+                                        FailedStream current = now.failed().find(stream.id());
+                                        if (current != null
+                                                && current.sequence() == stream.sequence()) {
+                                            return current;
+                                        }
+                                        return stream.state().isWaiting()
+                                                ? stream.retried()
+                                                : stream;
+                                    });
             shares.add(
-                    new Share(old.next(), null, new SetAside(now.round() + 1, 0, 0, 0, streams)));
+                    new Share(
+                            old.next(),
+                            null,
+                            new SetAside(now.round() + 1, 0, 0, 0, List.of()).with(streams)));
         }
         return group.withShares(shares);
     }
@@ -114,11 +127,11 @@ record FilterHistory(
     }
 
     /** Makes the newer filter skip the parked events that an operator skips during a rollback. */
-    FilterHistory skipping(Predicate<AsideStream> isSkipped) {
+    FilterHistory skipping(Map<Integer, List<FailedStream>> skipped) {
         return saved == null
                 ? this
                 : new FilterHistory(
-                        saved.redelivering(isSkipped, /* skips= */ true),
+                        saved.resuming(skipped, FailedStream::skipped),
                         rolledBackFrom,
                         passed,
                         replay);
@@ -148,6 +161,17 @@ record FilterHistory(
         return SystemStreamKind.of(streamIdOf(event).toString()) == null;
     }
 
+    /** Changes the state of each filter, in the order of the record's components. */
+    FilterHistory withEach(UnaryOperator<Group> change) {
+        return new FilterHistory(
+                saved == null ? null : change.apply(saved),
+                rolledBackFrom,
+                passed.stream()
+                        .map(each -> new Passed(change.apply(each.progress), each.hasErasures))
+                        .toList(),
+                replay == null ? null : change.apply(replay));
+    }
+
     /** Forgets the filters whose checkpoints the group has reached. */
     FilterHistory neededBy(Group group) {
         return saved != null
@@ -171,8 +195,12 @@ record FilterHistory(
 
     private static boolean isAhead(Group earlier, Group group) {
         return IntStream.range(0, group.partitions().size())
-                .anyMatch(id ->
-                        earlier.partitions().get(id).next()
-                                > group.partitions().get(id).firstOpen());
+                .anyMatch(id -> {
+                    long end = earlier.partitions().get(id).next();
+                    Share share = group.partitions().get(id);
+                    return share.next() < end
+                            || share.failed().all().stream()
+                                    .anyMatch(stream -> stream.sequence() < end);
+                });
     }
 }

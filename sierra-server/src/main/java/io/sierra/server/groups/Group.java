@@ -5,21 +5,28 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.internal.StreamPrefixes;
+import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.FailedStream.State;
+import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.groups.internal.Receipt;
+import io.sierra.server.groups.internal.RetriedEvent;
+import io.sierra.server.groups.internal.StreamProgress;
 import io.sierra.storage.read.EventView;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.BiPredicate;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.ToLongBiFunction;
@@ -30,8 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The immutable state of an {@code EPSUB} consumer group: members, partition assignments and
- * checkpoints. Each event of the group's stream holds a complete state, so only the last event has
- * to be read.
+ * checkpoints.
  *
  * @param filter shared by all members, because an event that one member skips reaches no other
  * @param generation changes whenever the checkpoints are set, or a deleted group's name is reused.
@@ -129,8 +135,39 @@ public record Group(
 
         /** Returns true if an event still has to be delivered or acknowledged. */
         boolean isOpen(String stream, long sequence) {
-            AsideStream parked = aside.find(stream);
-            return sequence >= (parked == null ? next : parked.sequence());
+            FailedStream failed = failed().find(stream);
+            return sequence >= (failed == null ? next : failed.sequence());
+        }
+
+        FailedStreams failed() {
+            return aside.failed();
+        }
+
+        FailedStream.Attempts attemptsOf(Unacknowledged.Event event) {
+            FailedStream stream = failed().find(event.stream());
+            return stream != null && stream.sequence() == event.sequence()
+                    ? stream.attempts()
+                    : FailedStream.Attempts.NONE;
+        }
+
+        Share with(FailedStreams failed) {
+            return with(aside.with(failed));
+        }
+
+        /** Changes the failed streams of one state. */
+        Share changing(State state, UnaryOperator<FailedStream> change) {
+            SortedSet<FailedStream> streams = failed().in(state);
+            return streams.isEmpty() ? this : with(failed().changing(streams, change::apply));
+        }
+
+        /**
+         * Fences the previous owner, which may have passed a stream that the next owner resumes.
+         */
+        private Share ownedBy(@Nullable UUID newOwner) {
+            Share share = new Share(next, newOwner, aside.withoutCaughtUp(next));
+            return failed().isEmpty() || Objects.equals(owner, newOwner)
+                    ? share
+                    : share.restarted();
         }
 
         /** Starts a parking epoch, which makes the owner read the partition from its checkpoint. */
@@ -144,7 +181,7 @@ public record Group(
 
         private Share movedTo(long acknowledged) {
             long newNext = Math.max(next, acknowledged);
-            return new Share(newNext, owner, aside.moved(acknowledged, newNext));
+            return new Share(newNext, owner, aside.moved(acknowledged));
         }
     }
 
@@ -173,6 +210,16 @@ public record Group(
 
     Group withShares(List<Share> shares) {
         return with(members, shares);
+    }
+
+    Group withEach(UnaryOperator<Share> change) {
+        return withShares(partitions.stream().map(change).toList());
+    }
+
+    private Group with(int partitionId, Share share) {
+        List<Share> shares = new ArrayList<>(partitions);
+        shares.set(partitionId, share);
+        return withShares(shares);
     }
 
     /** Returns a group without members, at the given checkpoints. */
@@ -206,8 +253,7 @@ public record Group(
         SortedMap<Integer, Long> found = new TreeMap<>();
         for (int id = 0; id < partitions.size(); id++) {
             if (member.equals(partitions.get(id).owner())) {
-                Share share = partitions.get(id);
-                found.put(id, share.aside().start(share.next()));
+                found.put(id, partitions.get(id).next());
             }
         }
         return found;
@@ -239,15 +285,6 @@ public record Group(
     /** Returns the sorted ids of the partitions that no member can read. */
     public List<Integer> unreadable() {
         return degraded().stream().filter(id -> readersOf(id).isEmpty()).sorted().toList();
-    }
-
-    /** Returns the partitions to move, and those with a parked stream due for redelivery. */
-    Set<Integer> partitionsToRelease(UUID member) {
-        Set<Integer> found = partitionsToMove(member);
-        partitionsOf(member).keySet().stream()
-                .filter(id -> partitions.get(id).aside().isDue())
-                .forEach(found::add);
-        return found;
     }
 
     /** Returns a member's partitions beyond its fair share, and those that only others can read. */
@@ -322,7 +359,10 @@ public record Group(
         List<Share> shares = new ArrayList<>(partitions);
         shares.replaceAll(share ->
                 predecessor.equals(share.owner())
-                        ? new Share(share.next(), member.id(), share.aside())
+                        ? new Share(
+                                share.next(),
+                                member.id(),
+                                share.aside().withoutCaughtUp(share.next()))
                         : share);
         return new Group(wanted, generation, newMembers, shares, lastTimeout, maxDeliveries);
     }
@@ -362,7 +402,12 @@ public record Group(
         positions.forEach((id, next) -> {
             Share known = moved.get(id);
             if (member.equals(known.owner())) {
-                moved.set(id, known.movedTo(next));
+                moved.set(
+                        id,
+                        known.movedTo(next)
+                                .changing(
+                                        State.REREADING,
+                                        stream -> stream.advancedTo(next, stream.version())));
             }
         });
         return with(members, moved);
@@ -371,19 +416,29 @@ public record Group(
     /** Applies a late acknowledgement, whoever owns the partition. Never shortens a later retry. */
     Group moved(Receipt receipt) {
         Share share = partitions.get(receipt.partitionId());
-        if (!receipt.skipsOnlyWithheld(share.aside())) {
-            return this;
+        return receipt.skipsOnly(share.failed())
+                ? with(receipt.partitionId(), share.movedTo(receipt.next()))
+                : this;
+    }
+
+    /** Moves the cursors of failed streams. Call before moving the checkpoints. */
+    Group advanced(List<StreamProgress> reports) {
+        List<Share> shares = new ArrayList<>(partitions);
+        for (StreamProgress report : reports) {
+            Share share = shares.get(report.partitionId());
+            shares.set(
+                    report.partitionId(),
+                    share.with(share.failed().advanced(report, share.next())));
         }
-        List<Share> moved = new ArrayList<>(partitions);
-        moved.set(
-                receipt.partitionId(),
-                receipt.coversReturning(share.aside())
-                        ? share.movedTo(receipt.next())
-                        : new Share(
-                                Math.max(share.next(), receipt.next()),
-                                share.owner(),
-                                share.aside()));
-        return with(members, moved);
+        return reports.isEmpty() ? this : withShares(shares);
+    }
+
+    /** Takes over the retries that an older node has left to a member on this node. */
+    Group adoptedBy(UUID member) {
+        return withEach(share ->
+                member.equals(share.owner()) && !share.failed().in(State.REREADING).isEmpty()
+                        ? share.changing(State.REREADING, FailedStream::retried).restarted()
+                        : share);
     }
 
     /** Removes all members, and starts a new generation at the same checkpoints. */
@@ -411,13 +466,25 @@ public record Group(
         return new Group(filter, generation + 1, members, set, lastTimeout, maxDeliveries);
     }
 
-    /** Returns the parked streams for which no redelivery has been requested. */
+    /**
+     * Returns the parked and delayed streams.
+     *
+     * @deprecated Copies all such streams. Use {@code ESUBS GROUP}.
+     */
+    @Deprecated
     public List<AsideStream> waiting() {
-        return parkedStreams().filter(AsideStream::isWaiting).toList();
+        return partitions.stream()
+                .flatMap(share -> share.aside().streams().stream())
+                .filter(AsideStream::isWaiting)
+                .toList();
     }
 
-    Stream<AsideStream> parkedStreams() {
-        return partitions.stream().flatMap(share -> share.aside().streams().stream());
+    int failedCount() {
+        return partitions.stream().mapToInt(share -> share.failed().size()).sum();
+    }
+
+    int count(State state) {
+        return partitions.stream().mapToInt(share -> share.failed().in(state).size()).sum();
     }
 
     /** Returns the parking state of the member's partitions in which an event has failed. */
@@ -444,7 +511,7 @@ public record Group(
         events.ends()
                 .forEach((id, end) -> {
                     Share share = changed.get(id);
-                    if (member.equals(share.owner()) && end > share.aside().start(share.next())) {
+                    if (member.equals(share.owner()) && end > share.next()) {
                         Share suspected = share.with(share.aside().suspecting(end));
                         changed.set(
                                 id,
@@ -459,43 +526,72 @@ public record Group(
     private Share blaming(
             Share share, Unacknowledged.Event event, long nowMillis, long backoffMillis) {
         SetAside aside = share.aside();
-        if (aside.withholds(event.stream())) {
+        if (share.failed().find(event.stream()) != null) {
             return share; // parking it again would lose the events in between
         }
-        boolean canPark =
-                aside.find(event.stream()) != null
-                        || parkedStreams().count() < SetAside.MAX_STREAMS;
+
         long delay =
                 RedeliveryBackoff.delayMillis(
                         backoffMillis, aside.deliveriesWith(event), maxDeliveries);
-        return canPark && aside.deliveriesWith(event) >= maxDeliveries
+        return aside.deliveriesWith(event) >= maxDeliveries
                 ? share.with(aside.with(event, nowMillis)).movedTo(event.sequence() + 1)
                 : share.with(aside.blaming(event, nowMillis + delay));
     }
 
-    /** Requests redelivery of the chosen parked streams; {@code skips} omits the poison event. */
-    Group redelivering(Predicate<AsideStream> isChosen, boolean skips) {
-        return redelivering((_, stream) -> isChosen.test(stream), skips ? 1 : 0);
-    }
-
-    /** Requests redelivery of the parked streams that are chosen by partition id and stream. */
-    Group redeliveringWhere(BiPredicate<Integer, AsideStream> isChosen) {
-        return redelivering(isChosen, /* skipped= */ 0);
-    }
-
-    private Group redelivering(BiPredicate<Integer, AsideStream> isChosen, int skipped) {
-        List<Share> changed = new ArrayList<>();
-        for (Share share : partitions) {
-            int id = changed.size();
-            UnaryOperator<AsideStream> change =
-                    stream ->
-                            stream.isWaiting() && isChosen.test(id, stream)
-                                    ? stream.with(
-                                            AsideStream.State.DUE, stream.sequence() + skipped)
-                                    : stream;
-            changed.add(share.with(share.aside().withEach(change)));
+    /** Marks a departing member's retry as a suspect, or if it was the sole event, as failed. */
+    Group suspecting(RetriedEvent event, boolean isSole, long nowMillis, long backoffMillis) {
+        Share share = partitions.get(event.partitionId());
+        FailedStream stream = share.failed().find(event.progress());
+        if (maxDeliveries == 0
+                || stream == null
+                || !stream.state().isDeliverable()
+                || stream.sequence() > event.sequence()) {
+            return this;
         }
-        return with(members, changed);
+        long delay =
+                RedeliveryBackoff.delayMillis(
+                        backoffMillis, stream.attempts().crashes() + 1, maxDeliveries);
+        FailedStream next =
+                isSole
+                        ? stream.advancedTo(event.sequence(), event.version())
+                                .crashed(maxDeliveries, nowMillis + delay)
+                        : stream.suspecting(event.sequence());
+        return with(event.partitionId(), share.with(share.failed().with(next)));
+    }
+
+    /** Returns the parked and delayed streams with an id, or all for null, by partition id. */
+    Map<Integer, List<FailedStream>> waiting(
+            @Nullable String streamId, Predicate<FailedStream> isChosen) {
+        Map<Integer, List<FailedStream>> found = new HashMap<>();
+        for (Share share : partitions) {
+            Stream<FailedStream> named =
+                    streamId == null
+                            ? share.failed().all().stream()
+                            : Stream.ofNullable(share.failed().find(streamId));
+            found.put(
+                    found.size(),
+                    named.filter(stream -> stream.state().isWaiting() && isChosen.test(stream))
+                            .toList());
+        }
+        return found;
+    }
+
+    /** Changes the chosen streams that still wait at the same event. */
+    Group resuming(Map<Integer, List<FailedStream>> chosen, UnaryOperator<FailedStream> change) {
+        List<Share> shares = new ArrayList<>(partitions);
+        chosen.forEach((id, streams) -> {
+            FailedStreams failed = shares.get(id).failed();
+            for (FailedStream stream : streams) {
+                FailedStream known = failed.find(stream.id());
+                if (known != null
+                        && known.state().isWaiting()
+                        && known.sequence() == stream.sequence()) {
+                    failed = failed.with(change.apply(known));
+                }
+            }
+            shares.set(id, shares.get(id).with(failed));
+        });
+        return withShares(shares);
     }
 
     /** Assigns each unowned partition to the least loaded member that can read it. */
@@ -516,8 +612,7 @@ public record Group(
                                 .min(Map.Entry.comparingByValue())
                                 .map(Map.Entry::getKey)
                                 .orElse(null);
-                Share free = shared.get(id);
-                shared.set(id, new Share(free.next(), next, free.aside().handedOver(free.next())));
+                shared.set(id, shared.get(id).ownedBy(next));
                 if (next != null) {
                     counts.merge(next, 1, Integer::sum);
                 }

@@ -5,7 +5,6 @@ import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.NamedMember.Acknowledgement;
 import io.sierra.server.groups.internal.Receipt;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,19 +62,6 @@ record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness, F
                 : next.replaced(namesake.id(), liveness.stateOf(member), member.filter());
     }
 
-    /** Completes an acknowledgement with its rejections; see {@link RejectionApplier}. */
-    Group with(List<RejectedEvent> events, Group before, Group acknowledged, boolean restarts) {
-        if (events.isEmpty()) {
-            return acknowledged;
-        }
-        RejectionApplier applier =
-                new RejectionApplier(
-                        before, acknowledged, stream.options(), System.currentTimeMillis());
-        Group next = applier.apply(events, restarts);
-        stream.setOptions(applier.options());
-        return next;
-    }
-
     /**
      * Applies a token if the server that issued it has run without interruption, which rules out a
      * restore.
@@ -85,12 +71,15 @@ record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness, F
             return group;
         }
         Member issuer = group.memberOf(ack.member());
+        boolean isTimely = issuer != null && liveness.isUp(issuer);
         Group timely =
-                issuer != null && liveness.isUp(issuer)
-                        ? group.moved(issuer.id(), ack.positionsIn(group))
+                isTimely
+                        ? group.advanced(ack.progressIn(group))
+                                .moved(ack.member(), ack.positionsIn(group))
                         : group;
         Group next = timely;
         if (liveness.isRunning(ack.incarnation())) {
+            next = isTimely ? next : next.advanced(ack.progressIn(next));
             for (Receipt receipt :
                     ack.verifiedReceipts(
                             stream.node(), each -> !timely.moved(each).equals(timely))) {

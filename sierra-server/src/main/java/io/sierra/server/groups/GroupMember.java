@@ -4,6 +4,8 @@ import io.sierra.protocol.internal.Internal;
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.Group.Share;
 import io.sierra.server.groups.internal.FilterOptions;
+import io.sierra.server.groups.internal.RetriedEvent;
+import io.sierra.server.groups.internal.StreamProgress;
 import io.sierra.storage.read.EventView;
 import java.time.Duration;
 import java.util.List;
@@ -67,6 +69,24 @@ public interface GroupMember {
     default Unacknowledged unacknowledged(long generation) {
         return Unacknowledged.NONE;
     }
+
+    /** Returns the unacknowledged events of failed streams, which {@link #unacknowledged} omits. */
+    @Internal
+    default List<RetriedEvent> unacknowledgedRetries(long generation) {
+        return List.of();
+    }
+
+    /** Returns the progress of failed streams that the last assignment does not include. */
+    @Internal
+    default List<StreamProgress> streamProgress(long generation) {
+        return List.of();
+    }
+
+    /**
+     * Lets the member deliver the retries that are due, and while the group is full, nothing else.
+     */
+    @Internal
+    default void offerRetries(boolean isFull) {}
 
     /** Suspends or resumes all deliveries, which delays the redelivery of a failed event. */
     @Internal

@@ -25,6 +25,20 @@ final class GroupMemory {
     /** The size of a loaded state as a multiple of its stored length. */
     private static final int STATE_FACTOR = 2;
 
+    /** A failed stream with a UUID in its id, and its two tree nodes. */
+    static final int STREAM_BYTES = 320;
+
+    /** Both give a group about 110,000 failed streams with the default heap. */
+    private static final int HEAP_BYTES_PER_STREAM = 7_000;
+
+    private static final int BUDGET_BYTES_PER_STREAM = 4 * STREAM_BYTES;
+
+    /** Keeps the state of a group within the size that an older node loads. */
+    private static final int MIN_HEADROOM_STREAMS = 400;
+
+    /** Lowers the limit while the budget is almost used, which stops only the large groups. */
+    private static final int SCARCE_DIVISOR = 32;
+
     private final StateBudget budget;
     private final int partitions;
     private long heldBytes;
@@ -54,8 +68,39 @@ final class GroupMemory {
     }
 
     /** Records the group's current size. Never fails, because joins are checked beforehand. */
-    void update(long memberBytes, int storedStateBytes) {
-        hold(groupBytes(partitions) + memberBytes + (long) STATE_FACTOR * storedStateBytes);
+    void update(long memberBytes, StoredGroup stored) {
+        long stateBytes =
+                (long) STATE_FACTOR * stored.textBytes()
+                        + (long) STREAM_BYTES * stored.failedCount();
+        hold(groupBytes(partitions) + memberBytes + stateBytes);
+    }
+
+    /** Returns true if a group must deliver only retries. Leaves memory for members to join. */
+    boolean isFull(Group group, GroupStateStream stream) {
+        int failed = group.failedCount();
+        if (failed <= SetAside.MAX_STREAMS) {
+            return false;
+        }
+        boolean isScarce = budget.usedBytes() > budget.limitBytes() / 4 * 3;
+        return failed >= streamLimit(stream) / (isScarce ? SCARCE_DIVISOR : 1);
+    }
+
+    /**
+     * Returns the limit of failed streams, plus room for the rejections of the events in flight.
+     */
+    int streamCapacity(GroupStateStream stream) {
+        int limit = streamLimit(stream);
+        return limit + Math.max(limit, MIN_HEADROOM_STREAMS);
+    }
+
+    private int streamLimit(GroupStateStream stream) {
+        long fitting =
+                Math.min(
+                        Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_STREAM,
+                        budget.limitBytes() / BUDGET_BYTES_PER_STREAM);
+        return stream.storesChanges()
+                ? Math.clamp(fitting, SetAside.MAX_STREAMS, Integer.MAX_VALUE / 2)
+                : SetAside.MAX_STREAMS;
     }
 
     void release() {

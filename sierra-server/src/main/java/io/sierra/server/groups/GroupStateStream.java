@@ -1,66 +1,67 @@
 package io.sierra.server.groups;
 
-import static io.sierra.storage.read.internal.EventViews.payloadOf;
-
 import io.sierra.cluster.Node;
-import io.sierra.protocol.event.EventSelection;
+import io.sierra.cluster.membership.Capability;
+import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.groups.StoredGroup.Form;
 import io.sierra.server.internal.SystemStream;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.CheckpointStreamNaming;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The system stream {@code $group-<name>}, whose last event is the state of a consumer group.
- * Concurrent changes are resolved by expected version and retried.
+ * The system stream {@code $group-<name>}, which holds a consumer group. Without failed streams,
+ * each event is a complete state; see {@link GroupRecords} for the other records. Concurrent
+ * changes are resolved by expected version and retried.
  */
 final class GroupStateStream {
-    private static final Logger LOG = LoggerFactory.getLogger(GroupStateStream.class);
 
     static final String PREFIX = OwnStreams.GROUP_PREFIX;
 
-    private static final byte[] CHANGED = OwnEvents.GROUP_CHANGED.getBytes(StandardCharsets.UTF_8);
-    private static final byte[] DELETED = OwnEvents.GROUP_DELETED.getBytes(StandardCharsets.UTF_8);
-
-    static final List<byte[]> NAMES = List.of(CHANGED, DELETED);
-
-    private static final EventSelection STATES =
-            new EventSelection(Long.MIN_VALUE, Long.MAX_VALUE, NAMES);
-
     private static final Duration RETRY_BACKOFF = Duration.ofMillis(10);
-    private static final long NONE = -1;
 
-    /** Fixed, not derived from the heap, because every node must read what any node stores. */
-    private static final int MAX_STATE_BYTES = 1 << 20;
+    /** How long a writer may pause between two parts before other writers continue. */
+    private static final long PART_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    private static final int MAX_STATE_BYTES_PER_PARTITION = 128;
+    private static final long CAPABILITY_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** A larger state is not even encoded to find out whether it fits into one record. */
+    private static final int MAX_STREAMS_IN_TEXT = 2_000;
+
+    /** An attempt that takes longer may never win against the changes of a busy group. */
+    private static final long SLOW_ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    private static final int CONFLICTS_BEFORE_CLAIM = 3;
 
     private final Node node;
     private final StreamId streamId;
     private final SystemStream<GroupException> stream;
 
-    private long version = NONE;
-    private @Nullable Group group;
-    private GroupOptions storedOptions = GroupOptions.DEFAULT;
+    private final GroupCache cache;
+    private BiConsumer<Group, Group> listener = (_, _) -> {};
+
+    /** The stream's last version, which may be a part or a client's event. */
+    private long version = -1;
+
+    private StoredGroup stored = StoredGroup.NONE;
+    private long writableNanos = System.nanoTime();
+    private long capabilityCheckNanos = writableNanos;
+    private boolean storesChanges;
 
     /** The options that the running change will store; null if the change has set none. */
     private @Nullable GroupOptions stagedOptions;
 
-    /** The stored length of the newest state. */
-    private int stateBytes;
-
-    GroupStateStream(Node node, StreamId streamId) {
+    GroupStateStream(Node node, StreamId streamId, GroupCache cache) {
+        this.cache = cache;
         this.node = node;
         this.streamId = streamId;
         this.stream =
@@ -69,7 +70,12 @@ final class GroupStateStream {
                         streamId,
                         streamId.defaultPartitionKey(),
                         RETRY_BACKOFF,
-                        GroupStateStream::toException);
+                        GroupException::new);
+    }
+
+    /** Passes the states before and after each change that this object stores to a listener. */
+    void listen(BiConsumer<Group, Group> newListener) {
+        listener = newListener;
     }
 
     Node node() {
@@ -99,13 +105,15 @@ final class GroupStateStream {
 
     /**
      * Returns the state that was last read or written, or null if the group does not exist or
-     * {@link #isTooLarge}.
+     * cannot be loaded.
      */
     @Nullable Group group() {
-        return group;
+        return stored.group();
     }
 
     GroupOptions options() {
+        GroupState state = stored.state();
+        GroupOptions storedOptions = state == null ? GroupOptions.DEFAULT : state.options();
         return stagedOptions == null ? storedOptions : stagedOptions;
     }
 
@@ -114,28 +122,47 @@ final class GroupStateStream {
         stagedOptions = options;
     }
 
-    /** Returns the stored length of {@link #group}. */
-    int loadedBytes() {
-        return group == null ? 0 : stateBytes;
+    StoredGroup stored() {
+        return stored;
     }
 
-    /** Returns true if the newest state was too large to load. The group can only be deleted. */
-    boolean isTooLarge() {
-        return stateBytes > maxStateBytes();
+    /** Returns true if every node reads changes. May block. */
+    boolean storesChanges() {
+        if (System.nanoTime() - capabilityCheckNanos >= 0) {
+            capabilityCheckNanos = System.nanoTime() + CAPABILITY_CHECK_NANOS;
+            TopologyAdmin cluster = node.topology();
+            try {
+                storesChanges = cluster == null || cluster.isConfirmed(Capability.GROUP_CHANGES);
+            } catch (IOException _) {
+                // The previous answer stays; both forms are safe.
+            }
+        }
+        return storesChanges;
+    }
+
+    /** Returns true if no node can load the state. The group can only be deleted. */
+    boolean isUnusable() {
+        return stored.form() == Form.TEXT_TOO_LARGE || stored.form() == Form.SNAPSHOT_LOST;
     }
 
     void requireLoaded() throws GroupException {
-        if (isTooLarge()) {
+        if (stored.form() == Form.TOO_MANY_STREAMS) {
+            throw new GroupException(
+                    "OOM consumer group '%s' has too many parked and delayed streams for this node; raise SIERRA_HEAP"
+                            .formatted(nameOf(streamId)));
+        }
+        if (stored.form() == Form.SNAPSHOT_LOST) {
+            throw new GroupException(
+                    "ERR the checkpoints of consumer group '%s' are lost; delete the group with EGROUP, and choose its new start with FROM"
+                            .formatted(nameOf(streamId)));
+        }
+        if (stored.form() == Form.TEXT_TOO_LARGE) {
             throw tooLarge(maxStateBytes(), "delete the group with EGROUP");
         }
     }
 
     private int maxStateBytes() {
-        return maxStateBytes(node.partitioning().partitionCount());
-    }
-
-    private static int maxStateBytes(int partitions) {
-        return MAX_STATE_BYTES + MAX_STATE_BYTES_PER_PARTITION * partitions;
+        return GroupLoader.maxTextBytes(node.partitioning().partitionCount());
     }
 
     private GroupException tooLarge(int limitBytes, String remedy) {
@@ -166,90 +193,37 @@ final class GroupStateStream {
     }
 
     void refresh(EventReader reader) throws IOException {
-        var _ = stream.refresh(reader, watermark -> load(reader, watermark));
+        cache.load(
+                streamId,
+                cached -> stream.refresh(reader, watermark -> load(reader, watermark, cached)));
     }
 
-    private void load(EventReader reader, long end) throws IOException {
+    private void load(EventReader reader, long end, StoredGroup cached) throws IOException {
         long last = reader.streamVersion(streamId, streamId.defaultPartitionKey(), end);
-        if (last > version) { // readers may not see this object's own append yet
-            readNewest(reader, last, end);
+        if (cached.version() > Math.max(last, version) && cache.isRecent(streamId)) {
+            stored = cached;
+            version = cached.version();
+        } else if (last > version) { // readers may not see this object's own append yet
+            GroupLoader loader =
+                    new GroupLoader(reader, streamId, end, node.partitioning().partitionCount());
+            boolean isBeingWritten = loader.hasOnlyParts(last, last);
+            if (!isBeingWritten || !loader.hasOnlyParts(version + 1, last)) {
+                boolean isUseful = cached.version() > stored.version() && loader.contains(cached);
+                setStored(loader.load(isUseful ? cached : stored, last));
+            }
             version = last;
+            writableNanos = System.nanoTime() + (isBeingWritten ? PART_TIMEOUT_NANOS : 0);
         }
-    }
-
-    /** Loads the newest state up to version {@code last}, skipping events that clients appended. */
-    private void readNewest(EventReader reader, long last, long end) throws IOException {
-        boolean[] isFound = {false};
-        long next = last;
-        while (!isFound[0] && next > version) {
-            next =
-                    reader.scanStream(
-                            streamId,
-                            streamId.defaultPartitionKey(),
-                            new ScanRange(version + 1, next, /* isBackwards= */ true, STATES),
-                            /* count= */ 1,
-                            end,
-                            event -> {
-                                isFound[0] = read(event);
-                                return false;
-                            });
-        }
-    }
-
-    /** Loads the state from an event; returns false for an invalid event, which a client wrote. */
-    private boolean read(EventView event) {
-        try {
-            int partitions = node.partitioning().partitionCount();
-            group = fits(event, partitions) ? stateIn(event, partitions) : null;
-            storedOptions =
-                    group == null ? GroupOptions.DEFAULT : GroupText.readOptions(payloadOf(event));
-            stateBytes = event.payloadLengthBytes();
-            return true;
-        } catch (IOException e) {
-            LOG.debug(
-                    "event {} of {} is not a valid consumer group state: {}",
-                    event.streamVersion(),
-                    streamId,
-                    e.toString());
-            return false;
-        }
-    }
-
-    private static boolean fits(EventView event, int partitions) {
-        return event.payloadLengthBytes() <= maxStateBytes(partitions);
-    }
-
-    /** Returns true if the event is a valid state, or counts as one because it is too large. */
-    static boolean hasState(EventView event, int partitions) {
-        if (!fits(event, partitions)) {
-            return true;
-        }
-        try {
-            var _ = stateIn(event, partitions);
-            return true;
-        } catch (IOException _) {
-            return false;
-        }
-    }
-
-    private static @Nullable Group stateIn(EventView event, int partitions) throws IOException {
-        byte[] payload = payloadOf(event);
-        Group state = payload.length == 0 ? null : GroupText.read(payload);
-        if (state != null && state.partitions().size() != partitions) {
-            throw new IOException(
-                    "the checkpoint does not have exactly " + partitions + " partitions");
-        }
-        return state;
     }
 
     /** Changes the group, if it exists. Stores nothing if the change returns an equal state. */
     void change(UnaryOperator<Group> change) throws GroupException, IOException {
         update(() -> {
-            Group known = group;
+            Group known = group();
             Group next = known == null ? null : change.apply(known);
-            return next == null || (next.equals(known) && options().equals(storedOptions))
-                    ? null
-                    : changeTo(next, maxStateBytes());
+            return next == null
+                    || new GroupState(next, options()).equals(stored.state())
+                    || tryStore(next, maxStateBytes());
         });
     }
 
@@ -266,53 +240,152 @@ final class GroupStateStream {
     void createOrChange(Transition transition) throws GroupException, IOException {
         update(() -> {
             requireLoaded();
-            return changeTo(transition.apply(group), maxStateBytes() / 2);
+            return tryStore(transition.apply(group()), maxStateBytes() / 2);
         });
     }
 
-    private void update(SystemStream.Update<GroupException> update)
-            throws GroupException, IOException {
-        var _ =
-                stream.compareAndAppend(() -> {
-                    try {
-                        refresh();
-                        return update.prepare();
-                    } finally {
-                        stagedOptions = null;
-                    }
-                });
+    /** Stores a small group as a complete state, so that a downgrade finds its latest progress. */
+    void consolidate() throws GroupException, IOException {
+        update(() -> {
+            GroupState state = stored.state();
+            return state == null
+                    || stored.form() != Form.INCREMENTAL
+                    || !fitsOneRecord(state)
+                    || tryStoreComplete(state, maxStateBytes());
+        });
     }
 
     /** Deletes the group. Throws, without a retry, if the group changed since the last refresh. */
-    void delete() throws GroupException, IOException {
-        var _ =
-                stream.compareAndAppend(
-                        /* maxAttempts= */ 1, () -> changeTo(null, maxStateBytes()));
+    void delete() throws GroupException {
+        if (!tryStoreComplete(/* state= */ null, maxStateBytes())) {
+            throw conflict();
+        }
     }
 
-    private SystemStream.Change changeTo(@Nullable Group next, int limitBytes)
+    private interface Attempt {
+        /** Returns false after a concurrent change. */
+        boolean run() throws GroupException, IOException;
+    }
+
+    private void update(Attempt attempt) throws GroupException, IOException {
+        int conflicts = 0;
+        boolean isSlow = false;
+        while (conflicts < SystemStream.MAX_ATTEMPTS) {
+            refresh();
+            if (System.nanoTime() - writableNanos >= 0) {
+                long startNanos = System.nanoTime();
+                boolean claims =
+                        isSlow
+                                && conflicts >= CONFLICTS_BEFORE_CLAIM
+                                && stored.failedCount() > MAX_STREAMS_IN_TEXT;
+                try {
+                    if ((!claims || tryClaim()) && attempt.run()) {
+                        return;
+                    }
+                } finally {
+                    stagedOptions = null;
+                }
+                isSlow |= System.nanoTime() - startNanos > SLOW_ATTEMPT_NANOS;
+                conflicts++;
+            }
+            stream.backOff();
+        }
+        throw conflict();
+    }
+
+    /** Appends an empty part, which makes the other writers wait for this writer's next change. */
+    private boolean tryClaim() throws GroupException {
+        return tryAppend(
+                GroupRecords.emptyPart(), CheckpointStreamNaming.dependingOn(stored.base()));
+    }
+
+    private boolean tryStore(Group group, int limitBytes) throws GroupException {
+        Group previous = group();
+        GroupState state =
+                new GroupState(group, options().with(options().history().neededBy(group)));
+
+        boolean isStored =
+                state.failedCount() > 0 && (storesChanges() || !fitsOneRecord(state))
+                        ? tryStoreIncrement(state, limitBytes)
+                        : tryStoreComplete(state, limitBytes);
+        if (isStored && previous != null) {
+            listener.accept(previous, group);
+        }
+        return isStored;
+    }
+
+    private boolean fitsOneRecord(GroupState state) {
+        return state.failedCount() <= MAX_STREAMS_IN_TEXT
+                && GroupText.write(state.group(), state.options()).length <= maxStateBytes() / 2;
+    }
+
+    private boolean tryStoreComplete(@Nullable GroupState state, int limitBytes)
             throws GroupException {
-        GroupOptions options = next == null ? GroupOptions.DEFAULT : options().neededBy(next);
-        byte[] state = next == null ? new byte[0] : GroupText.write(next, options);
-        if (state.length > limitBytes) {
+        byte[] text = state == null ? new byte[0] : GroupText.write(state.group(), state.options());
+        requireWithin(limitBytes, text);
+        if (!tryAppend(text, /* metadata= */ new byte[0])) {
+            return false;
+        }
+        setStored(
+                StoredGroup.of(
+                        version, text, Form.COMPLETE, state == null ? null : state.settled()));
+        return true;
+    }
+
+    /** Stores a change, or a snapshot if the changes have outgrown the last snapshot. */
+    private boolean tryStoreIncrement(GroupState state, int limitBytes) throws GroupException {
+        GroupState previous = stored.state();
+        if (previous == null || !state.group().members().equals(previous.group().members())) {
+            requireWithin(limitBytes, GroupText.bytesOf(GroupRecords.headOf(state)));
+        }
+        GroupState origin =
+                stored.roomBytes() > 0 && previous != null && state.hasSettingsOf(previous)
+                        ? previous
+                        : null;
+        GroupRecords records =
+                origin == null
+                        ? GroupRecords.snapshot(state)
+                        : GroupRecords.change(stored.version(), origin, state);
+        long base = origin == null ? nextVersion() : stored.base();
+        long bytes = 0;
+        byte[] payload;
+        do {
+            payload = records.next();
+            bytes += payload.length;
+            requireWithin(maxStateBytes(), payload);
+            if (!tryAppend(
+                    payload,
+                    CheckpointStreamNaming.dependingOn(records.hasNext() ? stored.base() : base))) {
+                return false;
+            }
+        } while (records.hasNext());
+        setStored(
+                origin == null
+                        ? StoredGroup.snapshot(base, version, payload, bytes, state.settled())
+                        : stored.changed(version, payload, bytes).with(state.settled()));
+        return true;
+    }
+
+    private void setStored(StoredGroup next) {
+        stored = next;
+        cache.put(streamId, next);
+    }
+
+    private void requireWithin(int limitBytes, byte[] text) throws GroupException {
+        if (text.length > limitBytes) {
             throw tooLarge(limitBytes, "use fewer members, shorter client names or fewer NAMES");
         }
-        return new SystemStream.Change(
-                next == null ? OwnEvents.GROUP_DELETED : OwnEvents.GROUP_CHANGED,
-                state,
-                version,
-                appendedVersion -> {
-                    version = appendedVersion;
-                    group = next;
-                    storedOptions = options;
-                    stateBytes = state.length;
-                });
     }
 
-    private static GroupException toException(Failure failure) {
-        return failure instanceof Failure.WrongExpectedVersion
-                ? new GroupException(
-                        "TRYAGAIN the consumer group is being changed concurrently, try again")
-                : new GroupException(failure);
+    private boolean tryAppend(byte[] payload, byte[] metadata) throws GroupException {
+        String name = payload.length == 0 ? OwnEvents.GROUP_DELETED : OwnEvents.GROUP_CHANGED;
+        return stream.tryAppend(
+                new SystemStream.Change(
+                        name, payload, metadata, version, appended -> version = appended));
+    }
+
+    private static GroupException conflict() {
+        return new GroupException(
+                "TRYAGAIN the consumer group is being changed concurrently, try again");
     }
 }

@@ -1,5 +1,7 @@
 package io.sierra.server.groups;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -13,6 +15,8 @@ import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Share;
 import io.sierra.server.groups.Group.Timeout;
 import io.sierra.server.groups.GroupOptions.Extension;
+import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.groups.internal.FilterOptions;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -20,7 +24,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /**
@@ -74,7 +80,7 @@ public final class GroupText {
     @Internal
     public static byte[] write(Group group, byte[] original) throws IOException {
         GroupOptions options = readOptions(original);
-        return write(group, options.withNotes(Map.of()).with(options.history().movedTo(group)));
+        return write(group, options.with(options.history().movedTo(group)));
     }
 
     /**
@@ -87,10 +93,45 @@ public final class GroupText {
     }
 
     static byte[] write(Group group, GroupOptions options) {
-        ObjectNode root = toJson(group);
-        if (!options.equals(GroupOptions.DEFAULT)) {
-            write(options, root.putObject("options"));
+        return bytesOf(toJson(new GroupState(group, options)));
+    }
+
+    /** Returns true for a record of a group's stream that is meaningless without other records. */
+    @Internal
+    public static boolean isFragment(byte[] payload) {
+        return isPart(payload) || startsWith(payload, "{\"after\":");
+    }
+
+    static boolean isPart(byte[] payload) {
+        return startsWith(payload, "{\"rows\":");
+    }
+
+    private static boolean startsWith(byte[] payload, String ascii) {
+        return new String(payload, 0, Math.min(payload.length, ascii.length()), UTF_8)
+                .equals(ascii);
+    }
+
+    static ObjectNode toJson(GroupState state) {
+        ObjectNode notes = MAPPER.createObjectNode();
+        ObjectNode root = toJson(state.group(), notes);
+        if (!state.options().equals(GroupOptions.DEFAULT)) {
+            write(state.options(), root.putObject("options"));
         }
+        if (!notes.isEmpty()) {
+            root.withObjectProperty("options").set("rejections", notes);
+        }
+        return root;
+    }
+
+    static JsonNode parse(byte[] payload) throws IOException {
+        return MAPPER.readTree(payload);
+    }
+
+    static GroupState stateOf(JsonNode root) throws IOException {
+        return new GroupState(readChecked(root), readOptions(root.path("options")));
+    }
+
+    static byte[] bytesOf(JsonNode root) {
         try {
             return MAPPER.writeValueAsBytes(root);
         } catch (JsonProcessingException e) {
@@ -98,7 +139,12 @@ public final class GroupText {
         }
     }
 
+    /** Encodes the progress of an earlier filter, which needs no delays or reasons. */
     private static ObjectNode toJson(Group group) {
+        return toJson(group, MAPPER.createObjectNode());
+    }
+
+    private static ObjectNode toJson(Group group, ObjectNode notes) {
         ObjectNode root = MAPPER.createObjectNode();
         ArrayNode names = root.putArray("names");
         group.filter().names().forEach(names::add);
@@ -130,7 +176,11 @@ public final class GroupText {
         for (int id = 0; id < group.partitions().size(); id++) {
             Share share = group.partitions().get(id);
             if (!share.aside().equals(SetAside.NOTHING)) {
-                write(share, root.withArrayProperty("aside").addObject().put("partition", id));
+                write(
+                        id,
+                        share,
+                        root.withArrayProperty("aside").addObject().put("partition", id),
+                        notes);
             }
         }
         return root;
@@ -143,22 +193,15 @@ public final class GroupText {
                         .put("unstarted", options.isUnstarted())
                         .put("backoff", options.backoffMillis())
                         .putArray("extensions");
-        options.extensions()
+        // Sorted, because a patch refers to array indexes.
+        new TreeMap<>(options.extensions())
                 .forEach((member, each) ->
                         extensions
                                 .addObject()
                                 .put("member", member)
                                 .put("version", each.version())
                                 .put("ms", each.millis()));
-        options.notes()
-                .forEach((key, note) ->
-                        out.withObjectProperty("rejections")
-                                .putObject(key)
-                                .put("sequence", note.sequence())
-                                .put("deliveries", note.deliveries())
-                                .put("retry_at", note.retryAtMillis())
-                                .put("text_at", note.reasonSequence())
-                                .put("exhausted", note.isExhausted()));
+
         if (options.isOnTrial()) {
             out.put("trial_since", options.trialStartMillis());
         }
@@ -176,27 +219,22 @@ public final class GroupText {
                                 .add(toJson(each.progress()).put("erasures", each.hasErasures())));
     }
 
-    private static void write(Share share, ObjectNode out) {
+    private static void write(int id, Share share, ObjectNode out, ObjectNode notes) {
         SetAside aside = share.aside();
         ArrayNode streams =
                 out.put("next", share.next())
                         .put(
                                 "round",
-                                aside.round() == 0 && !aside.streams().isEmpty()
+                                aside.round() == 0 && !share.failed().isEmpty()
                                         ? FIRST_ROUND
                                         : aside.round())
                         .put("suspects_end", aside.suspectsEnd())
                         .put("blamed", aside.blamed())
                         .put("deliveries", aside.deliveries())
                         .putArray("streams");
-        for (AsideStream stream : aside.streams()) {
-            streams.addObject()
-                    .put("id", stream.id())
-                    .put("version", stream.version())
-                    .put("sequence", stream.sequence())
-                    .put("at", stream.atMillis())
-                    .put("state", stream.state().name());
-        }
+        share.failed().all().stream()
+                .sorted(FailedStream.OLDEST_FIRST)
+                .forEach(stream -> FailedStreamText.write(id, stream, streams.addObject(), notes));
     }
 
     private static void write(Member member, ObjectNode out) {
@@ -222,30 +260,23 @@ public final class GroupText {
     private static Group readChecked(JsonNode root) throws IOException {
         try {
             return read(root);
-        } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+        } catch (IllegalArgumentException | IndexOutOfBoundsException | NoSuchElementException e) {
             throw new IOException("invalid consumer group state: " + e.getMessage(), e);
         }
     }
 
     static GroupOptions readOptions(byte[] payload) throws IOException {
-        JsonNode options = MAPPER.readTree(payload).path("options");
+        return readOptions(parse(payload).path("options"));
+    }
+
+    private static GroupOptions readOptions(JsonNode options) throws IOException {
         Map<String, Extension> extensions = new HashMap<>();
         for (JsonNode each : options.path("extensions")) {
             extensions.put(
                     each.path("member").asText(),
                     new Extension(each.path("version").asLong(), each.path("ms").asLong()));
         }
-        Map<String, RejectionNote> notes = new HashMap<>();
-        options.path("rejections")
-                .forEachEntry((key, note) ->
-                        notes.put(
-                                key,
-                                new RejectionNote(
-                                        note.path("sequence").asLong(),
-                                        note.path("deliveries").asInt(),
-                                        note.path("retry_at").asLong(),
-                                        note.path("exhausted").asBoolean(),
-                                        note.path("text_at").asLong(RejectionNote.NO_REASON))));
+
         List<FilterHistory.Passed> passed = new ArrayList<>();
         for (JsonNode each : options.path("passed")) {
             passed.add(
@@ -258,7 +289,6 @@ public final class GroupText {
                 options.path("unstarted").asBoolean(),
                 options.path("backoff").asLong(Groups.DEFAULT_BACKOFF_MILLIS),
                 extensions,
-                notes,
                 new FilterHistory(
                         options.has("saved") ? readChecked(options.get("saved")) : null,
                         options.path("rolled_back_from").asLong(),
@@ -290,7 +320,7 @@ public final class GroupText {
                     new Share(
                             aside.path("next").asLong(),
                             partitions.get(id).owner(),
-                            asideOf(aside)));
+                            asideOf(id, aside, root.path("options").path("rejections"))));
         }
         List<String> prefixes = root.path("prefixes").valueStream().map(JsonNode::asText).toList();
         Filter filter =
@@ -311,24 +341,19 @@ public final class GroupText {
                 root.path("max_deliveries").asInt());
     }
 
-    private static SetAside asideOf(JsonNode aside) {
-        List<AsideStream> streams = new ArrayList<>();
+    private static SetAside asideOf(int id, JsonNode aside, JsonNode notes) {
+        FailedStreams streams = FailedStreams.NONE;
         for (JsonNode stream : aside.path("streams")) {
-            streams.add(
-                    new AsideStream(
-                            stream.path("id").asText(),
-                            stream.path("version").asLong(),
-                            stream.path("sequence").asLong(),
-                            stream.path("at").asLong(),
-                            AsideStream.State.valueOf(stream.path("state").asText())));
+            streams = streams.with(FailedStreamText.read(id, stream, notes));
         }
         long round = aside.path("round").asLong();
         return new SetAside(
-                round == FIRST_ROUND ? 0 : round,
-                aside.path("suspects_end").asLong(),
-                aside.path("blamed").asLong(),
-                aside.path("deliveries").asInt(),
-                streams);
+                        round == FIRST_ROUND ? 0 : round,
+                        aside.path("suspects_end").asLong(),
+                        aside.path("blamed").asLong(),
+                        aside.path("deliveries").asInt(),
+                        List.of())
+                .with(streams);
     }
 
     private static Member memberOf(JsonNode member) {

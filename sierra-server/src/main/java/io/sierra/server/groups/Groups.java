@@ -8,10 +8,11 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Member;
+import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.GroupReport;
 import io.sierra.server.groups.internal.NamedMember;
-import io.sierra.server.groups.internal.Rejection;
+import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.internal.ConsumerLag;
 import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.internal.StateBudget;
@@ -26,6 +27,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,7 +37,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
-import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,7 +55,7 @@ public final class Groups implements AutoCloseable {
             GroupStateStream.PREFIX.getBytes(StandardCharsets.UTF_8);
 
     /** The names of the events that hold a group's state. */
-    public static final List<byte[]> STATE_NAMES = GroupStateStream.NAMES;
+    public static final List<byte[]> STATE_NAMES = GroupLoader.NAMES;
 
     /** Default timeout after which a silent member's unacknowledged events are reassigned. */
     public static final Duration DEFAULT_MEMBER_TIMEOUT = Duration.ofSeconds(45);
@@ -63,11 +64,13 @@ public final class Groups implements AutoCloseable {
     @Internal public static final long DEFAULT_BACKOFF_MILLIS = 1000;
 
     private static final int MAX_LISTED = 1000;
+    private static final long FLUSH_TIMEOUT_MILLIS = 200;
 
     private final Node node;
     private final MemberLivenessChecker liveness;
     private final Duration memberTimeout;
     private final StateBudget budget;
+    private final GroupCache cache;
 
     /**
      * The groups with members on this node, by name. Both joining and ending a group's thread use
@@ -91,6 +94,7 @@ public final class Groups implements AutoCloseable {
     @Internal
     public Groups(Node node, Duration memberTimeout, StateBudget budget) {
         this.budget = budget;
+        this.cache = GroupCache.of(node);
         this.node = node;
         this.memberTimeout = memberTimeout;
         this.liveness = new MemberLivenessChecker(node);
@@ -174,32 +178,35 @@ public final class Groups implements AutoCloseable {
     }
 
     /**
-     * Parks the stream of a subscriber's oldest unacknowledged event, which was sent in the given
-     * generation and parking epoch. Afterwards, the subscriber has been sent its new assignment.
+     * Stores the rejections of a current member, which has then been sent its new assignment.
+     * Returns false if the assignment has changed since the delivery, so that the rejections have
+     * no effect.
      */
-    public void reject(
-            String name, GroupMember member, Rejection rejection, long generation, long round)
+    @Internal
+    public boolean reject(String name, GroupMember member, RejectedPage page)
             throws GroupException, IOException {
         require(Capability.REJECTIONS, "REJECT");
-        RejectedEvent event =
-                ReasonWriter.store(List.of(RejectedEvent.read(rejection, node)), node).getFirst();
-        CompletableFuture<Void> done = new CompletableFuture<>();
+        boolean isPolling = member instanceof NamedMember;
+        List<RejectedEvent> read = RejectedEvent.readAll(page, isPolling, node);
+        List<RejectedEvent> events =
+                ReasonWriter.store(read, node, cache.get(streamOf(name)).group());
+        CompletableFuture<Boolean> done = new CompletableFuture<>();
         LocalGroupCoordinator found =
                 joined.computeIfPresent(
                         name,
                         (_, group) -> {
-                            group.rejectSoon(member, event, generation, round, done);
+                            group.rejectSoon(member, page, events, done);
                             return group;
                         });
-        if (found == null) {
+        if (found == null && !isPolling) {
             throw new GroupException(new Failure.NoSuchSubscription());
         }
-        await(done);
+        return found != null && await(done);
     }
 
-    private static void await(CompletableFuture<Void> done) throws GroupException, IOException {
+    private static <T> T await(CompletableFuture<T> done) throws GroupException, IOException {
         try {
-            done.join();
+            return done.join();
         } catch (CompletionException e) {
             switch (e.getCause()) {
                 case GroupException rejection -> throw rejection;
@@ -222,14 +229,27 @@ public final class Groups implements AutoCloseable {
     public void lookSoon(String name) {
         LocalGroupCoordinator group = joined.get(name);
         if (group != null) {
-            group.reconcileSoon();
+            var _ = group.reconcileSoon();
         }
+    }
+
+    /** Gives the acknowledged retries of local members time to be stored, before a listing. */
+    private void flush() {
+        CompletableFuture<?>[] flushes =
+                cache.ids().stream()
+                        .map(id -> joined.get(GroupStateStream.nameOf(id)))
+                        .filter(Objects::nonNull)
+                        .map(LocalGroupCoordinator::reconcileSoon)
+                        .toArray(CompletableFuture<?>[]::new);
+        CompletableFuture.allOf(flushes)
+                .completeOnTimeout(null, FLUSH_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                .join();
     }
 
     private LocalGroupCoordinator begin(String name) {
         LocalGroupCoordinator group =
                 new LocalGroupCoordinator(
-                        new GroupStateStream(node, streamOf(name)),
+                        new GroupStateStream(node, streamOf(name), cache),
                         liveness,
                         memberTimeout,
                         new GroupMemory(budget, partitions()));
@@ -279,7 +299,7 @@ public final class Groups implements AutoCloseable {
         if (max > 0) {
             require(Capability.SET_ASIDE, "MAXDELIVERIES");
         }
-        GroupStateStream stream = new GroupStateStream(node, streamOf(name));
+        GroupStateStream stream = new GroupStateStream(node, streamOf(name), cache);
         stream.awaitLatest();
         stream.createOrChange(known -> {
             if (known == null || backoffMillis != DEFAULT_BACKOFF_MILLIS) {
@@ -358,33 +378,35 @@ public final class Groups implements AutoCloseable {
      */
     public int giveOutAgain(String name, @Nullable StreamId streamId, boolean skips)
             throws GroupException, IOException {
-        return redeliver(
-                name, aside -> streamId == null || aside.id().equals(streamId.toString()), skips);
+        return redeliver(name, streamId, _ -> true, skips);
     }
 
     /** Skips the parked event of a stream only if it has this version. Returns 0 otherwise. */
     @Internal
     public int skip(String name, StreamId streamId, long version)
             throws GroupException, IOException {
-        return redeliver(
-                name,
-                aside -> aside.id().equals(streamId.toString()) && aside.version() == version,
-                /* skips= */ true);
+        return redeliver(name, streamId, stream -> stream.version() == version, /* skips= */ true);
     }
 
-    private int redeliver(String name, Predicate<AsideStream> isChosen, boolean skips)
+    private int redeliver(
+            String name,
+            @Nullable StreamId streamId,
+            Predicate<FailedStream> isChosen,
+            boolean skips)
             throws GroupException, IOException {
         int[] count = {0};
         GroupStateStream stream = existing(name);
         stream.change(group -> {
-            List<AsideStream> chosen = group.waiting().stream().filter(isChosen).toList();
-            count[0] = chosen.size();
+            Map<Integer, List<FailedStream>> chosen =
+                    group.waiting(streamId == null ? null : streamId.toString(), isChosen);
+            count[0] = chosen.values().stream().mapToInt(List::size).sum();
             if (skips) {
                 GroupOptions options = stream.options();
-                stream.setOptions(options.with(options.history().skipping(chosen::contains)));
+                stream.setOptions(options.with(options.history().skipping(chosen)));
             }
-            return group.redelivering(isChosen, skips);
+            return group.resuming(chosen, skips ? FailedStream::skipped : FailedStream::retried);
         });
+        lookSoon(name);
         return count[0];
     }
 
@@ -413,10 +435,11 @@ public final class Groups implements AutoCloseable {
 
     /** Returns the stream of an existing group, even if its state is too large to load. */
     private GroupStateStream stored(String name) throws GroupException, IOException {
-        GroupStateStream stream = new GroupStateStream(node, streamOf(name));
+        GroupStateStream stream = new GroupStateStream(node, streamOf(name), cache);
         stream.awaitLatest();
         stream.refresh();
-        if (stream.group() == null && !stream.isTooLarge()) {
+        if (stream.group() == null && !stream.isUnusable()) {
+            stream.requireLoaded();
             throw new GroupException("NOTFOUND there is no group '" + name + "'");
         }
         return stream;
@@ -442,47 +465,64 @@ public final class Groups implements AutoCloseable {
      */
     public void forEach(Consumer<Status> visitor) throws IOException {
         PartitionEnds.requireKnown(node);
-        forEach(node.reader(), _ -> true, (status, _) -> visitor.accept(status));
+        forEach(node.reader(), _ -> true, _ -> true, (status, _, _) -> visitor.accept(status));
     }
 
     /** Like {@link #forEach}, and also describes each group's filter and failed events. */
     @Internal
-    public void forEachWithReport(BiConsumer<Status, GroupReport> visitor) throws IOException {
+    public void forEachWithReport(
+            Predicate<String> isVisible, BiConsumer<Status, GroupReport> visitor)
+            throws IOException {
         PartitionEnds.requireKnown(node);
-        FailedEventReader events = new FailedEventReader(node.reader());
+        flush();
+        GroupMemory memory = new GroupMemory(budget, partitions());
         forEach(
                 node.reader(),
                 _ -> true,
-                (status, options) ->
+                isVisible,
+                (status, reporter, stream) ->
                         visitor.accept(
                                 status,
-                                events.reportOf(
-                                        status.group(), options, System.currentTimeMillis())));
+                                reporter.report(
+                                        stream.options(),
+                                        memory.isFull(status.group(), stream),
+                                        System.currentTimeMillis())));
+    }
+
+    /** Returns a page of a group's parked and delayed streams. */
+    @Internal
+    public GroupReport.Page failedStreams(
+            String name, Predicate<String> isVisible, GroupReport.Cursor after, int count)
+            throws GroupException, IOException {
+        flush();
+        Group group = Objects.requireNonNull(existing(name).group());
+        return new GroupReporter(group, new FailedEventReader(node.reader()), isVisible)
+                .page(after, count);
     }
 
     /** Like {@link #forEach}, but only for groups stored on this node. */
     public void forEachNearby(Consumer<Status> visitor) throws IOException {
-        forEachNearbyWithDelayed((status, _) -> visitor.accept(status));
+        forEachNearbyWithCounts((status, _) -> visitor.accept(status));
     }
 
-    /** Also passes the number of a group's parked streams that will be retried automatically. */
+    /** Also passes the numbers of a group's parked and delayed streams. */
     @Internal
-    public void forEachNearbyWithDelayed(ObjIntConsumer<Status> visitor) throws IOException {
+    public void forEachNearbyWithCounts(BiConsumer<Status, GroupReport.Counts> visitor)
+            throws IOException {
         EventReader reader = node.reader().nearby();
         forEach(
                 reader,
                 reader::isNear,
-                (status, options) -> {
-                    Group group = status.group();
-                    Group undelayed =
-                            group.redeliveringWhere(
-                                    (id, stream) -> options.isDue(id, stream, Long.MAX_VALUE));
-                    visitor.accept(status, group.waiting().size() - undelayed.waiting().size());
-                });
+                _ -> true,
+                (status, reporter, _) -> visitor.accept(status, reporter.counts()));
+    }
+
+    private interface Visitor {
+        void accept(Status status, GroupReporter reporter, GroupStateStream stream);
     }
 
     private void forEach(
-            EventReader reader, IntPredicate isListed, BiConsumer<Status, GroupOptions> visitor)
+            EventReader reader, IntPredicate isListed, Predicate<String> isVisible, Visitor visitor)
             throws IOException {
         long[] ends = reader.watermarks(node.partitioning());
         ConsumerLag lags = new ConsumerLag(reader, ends);
@@ -492,7 +532,7 @@ public final class Groups implements AutoCloseable {
         StreamPage page =
                 reader.listStreams(new StreamRange(STREAM_PREFIX, new byte[0]), MAX_LISTED, listed);
         for (ListedStream stream : page.streams()) {
-            GroupStateStream state = new GroupStateStream(node, stream.streamId());
+            GroupStateStream state = new GroupStateStream(node, stream.streamId(), cache);
             if (stream.partitionId() != state.partitionId()) {
                 continue; // stray events under another partition key
             }
@@ -501,9 +541,9 @@ public final class Groups implements AutoCloseable {
             if (group != null) {
                 String name = GroupStateStream.nameOf(stream.streamId());
                 long lag = state.options().isUnstarted() ? 0 : group.lag(lags::of);
-                // Only the node of a member stores that a deleted event is no longer parked.
-                Group current = group.redeliveringWhere(events::isDeleted);
-                visitor.accept(new Status(name, current, lag), state.options());
+                GroupReporter reporter =
+                        new GroupReporter(group, events, isVisible).withoutDeleted();
+                visitor.accept(new Status(name, reporter.group(), lag), reporter, state);
             }
         }
     }
@@ -528,5 +568,16 @@ public final class Groups implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         threads.shutdownNow();
+        if (node.topology() == null) { // a cluster node could wait for a quorum
+            List.copyOf(cache.ids()).forEach(this::consolidate);
+        }
+    }
+
+    private void consolidate(StreamId id) {
+        try {
+            new GroupStateStream(node, id, cache).consolidate();
+        } catch (GroupException | IOException e) {
+            LOG.debug("cannot store the complete state of {}", id, e);
+        }
     }
 }

@@ -6,11 +6,15 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Timeout;
 import io.sierra.server.groups.GroupMember.Wait;
+import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.NamedMember.Acknowledgement;
 import io.sierra.server.groups.internal.Receipt;
+import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.groups.internal.Rejection;
+import io.sierra.server.groups.internal.RetriedEvent;
+import io.sierra.server.groups.internal.StreamProgress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,6 +30,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -59,16 +64,14 @@ final class LocalGroupCoordinator {
      */
     private static final long FAILURE_REPORT_MILLIS = 3 * POLL_INTERVAL_MILLIS;
 
-    /** The number of deliveries at which a delayed event is logged. */
-    private static final int LOGGED_DELIVERIES = 5;
-
     private final GroupStateStream stream;
     private final GroupAdmission admission;
     private final FilterTrial trial;
     private final MemberLivenessChecker liveness;
     private final MemberTimeoutDetector timeout;
     private final GroupMemory memory;
-    private final ParkedStreamScheduler scheduler;
+    private final FailureLog failures;
+    private final ObsoleteFailureDetector obsoleteFailures;
     private final IdleProgressDetector idleProgress = new IdleProgressDetector();
 
     /** Requests from other threads, a few per member. Each triggers a {@link #reconcile}. */
@@ -88,8 +91,8 @@ final class LocalGroupCoordinator {
     /** For each member on an unreachable node, when the node was first found unreachable. */
     private final Map<UUID, Long> unreachableSince = new HashMap<>();
 
-    /** Streams that this node tried to park; each is logged once the stored state confirms it. */
-    private final Set<AsideStream> unlogged = new HashSet<>();
+    /** Completed by the next {@link #reconcile}. */
+    private final List<CompletableFuture<Void>> flushes = new ArrayList<>();
 
     private long savedAt = System.nanoTime();
 
@@ -121,7 +124,9 @@ final class LocalGroupCoordinator {
         this.trial = new FilterTrial(stream, liveness);
         this.admission = new GroupAdmission(stream, liveness, trial);
         this.liveness = liveness;
-        this.scheduler = new ParkedStreamScheduler(stream.node(), stream.streamId());
+        this.failures = new FailureLog(stream.streamId());
+        this.obsoleteFailures = new ObsoleteFailureDetector(stream.node(), failures);
+        stream.listen(failures::onStored);
     }
 
     private sealed interface Message {
@@ -130,15 +135,14 @@ final class LocalGroupCoordinator {
 
         record Reject(
                 GroupMember member,
-                RejectedEvent event,
-                long generation,
-                long round,
-                CompletableFuture<Void> done)
+                RejectedPage page,
+                List<RejectedEvent> events,
+                CompletableFuture<Boolean> done)
                 implements Message {}
 
         record Leave(UUID member) implements Message {}
 
-        record Reconcile() implements Message {}
+        record Reconcile(CompletableFuture<Void> done) implements Message {}
 
         record Close() implements Message {}
     }
@@ -148,14 +152,13 @@ final class LocalGroupCoordinator {
         mailbox.add(new Message.Join(member, start, done));
     }
 
-    /** Queues the rejection of an event that was sent in a generation and a parking epoch. */
+    /** Queues a {@link #reject}, whose outcome completes {@code done}. Never blocks. */
     void rejectSoon(
             GroupMember member,
-            RejectedEvent event,
-            long generation,
-            long round,
-            CompletableFuture<Void> done) {
-        mailbox.add(new Message.Reject(member, event, generation, round, done));
+            RejectedPage page,
+            List<RejectedEvent> events,
+            CompletableFuture<Boolean> done) {
+        mailbox.add(new Message.Reject(member, page, events, done));
     }
 
     /** Queues the removal of a member for the next {@link #reconcile}. Never blocks. */
@@ -163,8 +166,10 @@ final class LocalGroupCoordinator {
         mailbox.add(new Message.Leave(member.id()));
     }
 
-    void reconcileSoon() {
-        mailbox.add(new Message.Reconcile());
+    CompletableFuture<Void> reconcileSoon() {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        mailbox.add(new Message.Reconcile(done));
+        return done;
     }
 
     /** Makes the named members leave, because no closing connection ends them. Never blocks. */
@@ -202,8 +207,7 @@ final class LocalGroupCoordinator {
             }
             case Message.Reject request -> {
                 try {
-                    reject(request);
-                    request.done().complete(null);
+                    request.done().complete(reject(request));
                 } catch (GroupException | IOException | RuntimeException | Error e) {
                     request.done().completeExceptionally(e);
                 }
@@ -214,7 +218,7 @@ final class LocalGroupCoordinator {
                     leaving.put(id, member);
                 }
             }
-            case Message.Reconcile() -> {}
+            case Message.Reconcile(var done) -> flushes.add(done);
             case Message.Close() -> isClosing = true;
         }
     }
@@ -224,7 +228,7 @@ final class LocalGroupCoordinator {
                 Stream.concat(members.values().stream(), leaving.values().stream())
                         .mapToLong(GroupMemory::memberBytes)
                         .sum();
-        memory.update(memberBytes, stream.loadedBytes());
+        memory.update(memberBytes, stream.stored());
     }
 
     /** Rejects the queued joins and releases the memory. Called when the group's thread ends. */
@@ -247,10 +251,10 @@ final class LocalGroupCoordinator {
                 read.add(RejectedEvent.readIfAvailable(rejection, stream.node()));
             }
         }
-        List<RejectedEvent> rejected =
-                read.isEmpty() ? read : ReasonWriter.store(read, stream.node());
-        leaving.put(member.id(), member); // a failed append may still have been stored
         stream.awaitLatest();
+        stream.refresh();
+        List<RejectedEvent> rejected = ReasonWriter.store(read, stream.node(), stream.group());
+        leaving.put(member.id(), member); // a failed append may still have been stored
         stream.createOrChange(known -> {
             Group group =
                     known == null
@@ -262,7 +266,7 @@ final class LocalGroupCoordinator {
                     stream.options().isUnstarted() ? group.setTo(start.positions()) : group,
                     rejected);
         });
-        logParked(stream.group());
+
         if (isRollback) {
             LOG.warn(
                     "{}: member {} has rolled the filter back to FILTERVERSION {}; the events that"
@@ -293,35 +297,54 @@ final class LocalGroupCoordinator {
         }
     }
 
-    /** Stores a subscriber's rejection, and sends the subscriber the resulting assignment. */
-    private void reject(Message.Reject request) throws GroupException, IOException {
+    /**
+     * Stores a member's rejections, and sends the member the resulting assignment. Returns false,
+     * and ignores the rejections, if the partition of a rejected event has moved or restarted since
+     * the delivery.
+     */
+    private boolean reject(Message.Reject request) throws GroupException, IOException {
         GroupMember member = request.member();
-        Rejection rejection = request.event().request();
-        int id = rejection.partitionId();
+        RejectedPage page = request.page();
+        boolean[] isCurrent = {false};
         stream.change(group -> {
-            Group.Share share = group.partitions().get(id);
-            if (group.generation() != request.generation()
-                    || share.aside().round() != request.round()
-                    || !member.id().equals(share.owner())) {
-                return group; // the event is delivered again anyway
+            isCurrent[0] =
+                    group.generation() == page.generation()
+                            && ofRounds(page.rounds(), group, group.partitionsOf(member.id()))
+                                    .keySet()
+                                    .containsAll(page.positions().keySet());
+            if (!isCurrent[0]) {
+                return group.adoptedBy(member.id());
             }
             trial.end();
-            Group before = withPositionsOf(member, group);
-            Group acknowledged = before.moved(member.id(), Map.of(id, rejection.sequence() + 1));
-            return withRejections(
-                    List.of(request.event()), before, acknowledged, /* restarts= */ false);
+            Group before = withPositionsOf(member, group, page.positions()::containsKey);
+            Group acknowledged =
+                    before.advanced(page.retries().stream().map(RetriedEvent::progress).toList())
+                            .moved(member.id(), page.positions());
+            return withRejections(request.events(), before, acknowledged, /* restarts= */ false)
+                    .adoptedBy(member.id());
         });
         Group group = stream.group();
         if (group == null || !group.has(member.id()) || !members.containsKey(member.id())) {
+            if (member instanceof NamedMember) {
+                return false;
+            }
             throw new GroupException(new Failure.NoSuchSubscription());
         }
-        logParked(group);
         sendAssignment(member, group);
+        return isCurrent[0];
     }
 
     private Group withRejections(
             List<RejectedEvent> events, Group before, Group acknowledged, boolean restarts) {
-        return noteParked(before, admission.with(events, before, acknowledged, restarts));
+        return events.isEmpty()
+                ? acknowledged
+                : new RejectionApplier(
+                                before,
+                                acknowledged,
+                                stream.options().backoffMillis(),
+                                memory.streamCapacity(stream),
+                                System.currentTimeMillis())
+                        .apply(events, restarts);
     }
 
     /** Keeps a member from parking, and thereby learning of, a stream that it may not read. */
@@ -358,9 +381,11 @@ final class LocalGroupCoordinator {
         Group next = group;
         if (ack != null) {
             requireSelected(rejected, group);
-            next =
-                    withRejections(
-                            rejected, group, admission.with(ack, group), /* restarts= */ true);
+            for (GroupMember local :
+                    members.values()) { // a rejection restarts its partition's owner
+                next = rejected.isEmpty() ? next : withPositionsOf(local, next);
+            }
+            next = withRejections(rejected, next, admission.with(ack, next), /* restarts= */ true);
         }
         Member previous = GroupAdmission.namesakeOf(member, group);
         for (GroupMember local : members.values()) {
@@ -378,7 +403,7 @@ final class LocalGroupCoordinator {
                         && (ack == null
                                 || !ack.member().equals(previous.id())
                                 || next.blamedOf(previous.id()).findAny().isPresent());
-        return admission.with(member, next);
+        return admission.with(member, next).adoptedBy(member.id());
     }
 
     private static String describe(Group.Filter filter, FilterOptions options) {
@@ -399,15 +424,26 @@ final class LocalGroupCoordinator {
         dismissAbandoned();
         List<GroupMember> ended = List.copyOf(leaving.values());
         ended.forEach(member -> members.remove(member.id()));
-        if (members.isEmpty() && ended.isEmpty()) {
-            return;
+        if (!members.isEmpty() || !ended.isEmpty()) {
+            update(ended);
         }
+        flushes.forEach(flush -> flush.complete(null));
+        flushes.clear();
+    }
+
+    private void update(List<GroupMember> ended) {
         collectCheckpoints();
-        if (tryChange(group -> changed(group, ended))) {
+        Group known = stream.group();
+        Map<Integer, List<FailedStream>> obsolete =
+                known == null
+                        ? Map.of()
+                        : obsoleteFailures.find(known, stream.options(), members.keySet());
+        if (tryChange(group -> changed(group, ended).resuming(obsolete, FailedStream::retried))) {
             ended.forEach(member -> leaving.remove(member.id()));
             moved.clear();
-            logParked(stream.group());
             notifyMembers(stream.group());
+        } else if (!obsolete.isEmpty()) {
+            obsoleteFailures.reset();
         }
         members.values().forEach(member -> member.setPaused(isPaused(member, stream.group())));
         updateMemory();
@@ -433,39 +469,6 @@ final class LocalGroupCoordinator {
 
     private boolean isAbandoned(NamedMember member) {
         return timeout.isAbandoned(member.lastPollNanos(), member.currentWait() != null);
-    }
-
-    private void logParked(@Nullable Group group) {
-        if (group != null && !unlogged.isEmpty()) {
-            for (int id = 0; id < group.partitions().size(); id++) {
-                for (AsideStream aside : group.partitions().get(id).aside().streams()) {
-                    RejectionNote note = stream.options().noteOf(id, aside);
-                    if (unlogged.contains(aside) && (note == null || note.retryAtMillis() == 0)) {
-                        LOG.warn(
-                                "{}: {} version {} of stream {}; this event and the later events of"
-                                        + " the stream are parked until EGROUP RETRY or SKIP",
-                                stream.streamId(),
-                                note == null
-                                        ? group.maxDeliveries()
-                                                + " members ended without acknowledging"
-                                        : "a member rejected",
-                                aside.version(),
-                                aside.id());
-                    } else if (unlogged.contains(aside)
-                            && note != null
-                            && note.deliveries() == LOGGED_DELIVERIES) {
-                        LOG.warn(
-                                "{}: members have rejected version {} of stream {} {} times; the"
-                                        + " stream stays delayed until the event succeeds",
-                                stream.streamId(),
-                                aside.version(),
-                                aside.id(),
-                                LOGGED_DELIVERIES);
-                    }
-                }
-            }
-        }
-        unlogged.clear();
     }
 
     private void collectCheckpoints() {
@@ -502,46 +505,50 @@ final class LocalGroupCoordinator {
                 // Other nodes removed the member while this node was unreachable.
                 next = admission.with(member, next);
             }
-            if (moved.contains(member)) {
-                next = withPositionsOf(member, next);
+            long generation = next.generation();
+            Map<Integer, Long> givenUp =
+                    ofThisRound(member, next, () -> member.givenUp(generation));
+            Set<Integer> urgent = new HashSet<>(givenUp.keySet());
+            member.streamProgress(next.generation())
+                    .forEach(each -> urgent.add(each.partitionId()));
+            if (moved.contains(member) || !urgent.isEmpty()) {
+                next =
+                        withPositionsOf(
+                                member, next, id -> moved.contains(member) || urgent.contains(id));
             }
-            Map<Integer, Long> givenUp = new HashMap<>(readyForHandover(member, next));
             if (!trial.allowsProgress(member, next)) {
                 givenUp.replaceAll((_, _) -> 0L); // hands the partitions over at their checkpoints
             }
             next = givenUp.isEmpty() ? next : next.handedOver(member.id(), givenUp);
             next = withHealthOf(member, next);
         }
-        return scheduler.withDue(next, stream.options(), members.keySet());
-    }
-
-    /**
-     * Returns the checkpoints of a member's revoked partitions. A redelivery alone waits for the
-     * partition's in-flight events, which would otherwise be delivered twice for each delay.
-     */
-    private static Map<Integer, Long> readyForHandover(GroupMember member, Group group) {
-        Member known = group.memberOf(member.id());
-        if (known == null || member.givenUp(group.generation()).isEmpty()) {
-            return Map.of();
+        for (UUID member : members.keySet()) {
+            next = next.adoptedBy(member);
         }
-        Set<Integer> busy =
-                new HashSet<>(member.unacknowledged(group.generation()).ends().keySet());
-        busy.removeAll(group.partitionsToMove(member.id()));
-        Map<Integer, Long> givenUp =
-                ofThisRound(member, group, () -> member.givenUp(group.generation()));
-        if (known.hang() == null) {
-            givenUp.keySet().removeAll(busy);
-        }
-        return givenUp;
+        return next;
     }
 
     private Group withPositionsOf(GroupMember member, Group group) {
+        return withPositionsOf(member, group, _ -> true);
+    }
+
+    /** Reads the checkpoints first, so that none passes a stream whose rejoining is not stored. */
+    private Group withPositionsOf(GroupMember member, Group group, Predicate<Integer> isChosen) {
         if (!trial.allowsProgress(member, group)) {
             return group;
         }
-        return group.moved(
-                member.id(),
-                ofThisRound(member, group, () -> member.positions(group.generation())));
+        Map<Integer, Long> positions =
+                ofThisRound(member, group, () -> member.positions(group.generation()));
+        positions
+                .keySet()
+                .removeIf(id ->
+                        !isChosen.test(id)
+                                || !member.id().equals(group.partitions().get(id).owner()));
+        List<StreamProgress> streams =
+                member.streamProgress(group.generation()).stream()
+                        .filter(each -> positions.containsKey(each.partitionId()))
+                        .toList();
+        return group.advanced(streams).moved(member.id(), positions);
     }
 
     /** Records a departing member's checkpoints and unacknowledged events. */
@@ -551,7 +558,8 @@ final class LocalGroupCoordinator {
         Unacknowledged events = member.unacknowledged(group.generation());
         Unacknowledged current =
                 new Unacknowledged(ofRounds(rounds, group, events.ends()), events.only());
-        return withFailureOf(member.id(), current, next);
+        next = withFailureOf(member.id(), current, next);
+        return group.has(member.id()) ? withFailedRetriesOf(member, events, next) : next;
     }
 
     /**
@@ -562,16 +570,24 @@ final class LocalGroupCoordinator {
         boolean hasSuccessor = NamedMember.find(member.name(), group) != null;
         Unacknowledged events = member.unacknowledged(group.generation());
         Group next = group;
+        List<StreamProgress> streams = member.streamProgress(group.generation());
         for (Receipt receipt : member.receipts(group.generation())) {
             int id = receipt.partitionId();
             Group.Share share = next.partitions().get(id);
             Long end = events.ends().get(id);
-            next = stream.options().isOnTrial() ? next : next.moved(receipt);
+            if (!stream.options().isOnTrial()) {
+                next =
+                        next.advanced(
+                                        streams.stream()
+                                                .filter(each -> each.partitionId() == id)
+                                                .map(each -> each.endingAt(receipt.next()))
+                                                .toList())
+                                .moved(receipt);
+            }
             if (hasSuccessor
                     && end != null
                     && share.owner() != null
-                    && receipt.skipsOnlyWithheld(share.aside())
-                    && receipt.coversReturning(share.aside())) {
+                    && receipt.skipsOnly(share.failed())) {
                 next =
                         withFailureOf(
                                 share.owner(),
@@ -579,22 +595,26 @@ final class LocalGroupCoordinator {
                                 next);
             }
         }
-        return next;
+        return hasSuccessor ? withFailedRetriesOf(member, events, next) : next;
     }
 
     private Group withFailureOf(UUID owner, Unacknowledged events, Group group) {
-        Group next =
-                group.suspecting(
-                        owner,
-                        events,
-                        System.currentTimeMillis(),
-                        stream.options().backoffMillis());
-        return noteParked(group, next);
+        return group.suspecting(
+                owner, events, System.currentTimeMillis(), stream.options().backoffMillis());
     }
 
-    private Group noteParked(Group previous, Group next) {
-        List<AsideStream> before = previous.waiting();
-        next.waiting().stream().filter(parked -> !before.contains(parked)).forEach(unlogged::add);
+    private Group withFailedRetriesOf(GroupMember member, Unacknowledged others, Group group) {
+        List<RetriedEvent> retries = member.unacknowledgedRetries(group.generation());
+        boolean isSole = retries.size() == 1 && others.ends().isEmpty();
+        Group next = group;
+        for (RetriedEvent event : retries) {
+            next =
+                    next.suspecting(
+                            event,
+                            isSole,
+                            System.currentTimeMillis(),
+                            stream.options().backoffMillis());
+        }
         return next;
     }
 
@@ -666,7 +686,10 @@ final class LocalGroupCoordinator {
         }
         member.setHandled(stream.options().history()::hasHandled);
         member.assign(group.partitionsOf(member.id()), group.generation(), group.partitions());
-        member.giveUp(group.partitionsToRelease(member.id()));
+        member.giveUp(group.partitionsToMove(member.id()));
+        boolean isFull = memory.isFull(group, stream);
+        failures.setFull(isFull, group);
+        member.offerRetries(isFull);
         if (member instanceof NamedMember named) {
             named.setBalanced(group.isBalanced());
         }

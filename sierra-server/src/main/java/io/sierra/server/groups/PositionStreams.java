@@ -6,7 +6,9 @@ import io.sierra.cluster.Node;
 import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.CheckpointStreamNaming;
 import io.sierra.storage.read.internal.StreamTrimOperation;
 import java.io.IOException;
@@ -26,7 +28,7 @@ public final class PositionStreams {
     private static final int KEPT_STATES = 4;
 
     /** Maximum number of states that one call reads. */
-    private static final int MAX_OUTDATED = 50_000;
+    private static final int MAX_OUTDATED = 500_000;
 
     private PositionStreams() {}
 
@@ -46,8 +48,8 @@ public final class PositionStreams {
     }
 
     /**
-     * Returns the version of the newest checkpoint, skipping later events from clients, or {@link
-     * Long#MAX_VALUE} if there is no checkpoint.
+     * Returns the first version of the newest checkpoint, skipping later events from clients, or
+     * {@link Long#MAX_VALUE} if there is no checkpoint.
      */
     public static long lastPositions(
             EventReader reader, StreamId streamId, PartitionKey key, long watermark)
@@ -55,7 +57,7 @@ public final class PositionStreams {
         return CheckpointStreamNaming.lastCheckpoint(reader, streamId, key, watermark);
     }
 
-    /** Returns the stream's last version if that is a checkpoint, else {@link Long#MAX_VALUE}. */
+    /** Like {@link #lastPositions}, but only if the stream's last event is a checkpoint. */
     public static long newestPositions(
             EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException {
@@ -72,6 +74,7 @@ public final class PositionStreams {
         PartitionKey key = streamId.defaultPartitionKey();
         long watermark = reader.watermark(node.partitioning().partitionOf(key));
         long[] end = {0};
+        long[] base = {0};
         var _ =
                 reader.scanStream(
                         streamId,
@@ -85,12 +88,41 @@ public final class PositionStreams {
                                     GROUP_EVENTS.contains(new String(event.storedName(), UTF_8));
                             if (isState
                                     && !event.isErased()
-                                    && GroupStateStream.hasState(
+                                    && GroupLoader.isValid(
                                             event, node.partitioning().partitionCount())) {
-                                end[0] = Math.max(0, event.streamVersion() + 1 - KEPT_STATES);
+                                long next = CheckpointStreamNaming.baseOf(event);
+                                if (next > base[0]) { // the previous snapshot is a spare
+                                    end[0] = Math.clamp(next + 1 - KEPT_STATES, 0, base[0]);
+                                    base[0] = next;
+                                }
                             }
                             return isState;
                         });
         return end[0];
+    }
+
+    /** Returns true if one of a group's newest {@code count} records stems from failed streams. */
+    @Internal
+    public static boolean hasRetries(Node node, StreamId streamId, int count) throws IOException {
+        PartitionKey key = streamId.defaultPartitionKey();
+        boolean[] isFound = {false};
+        var _ =
+                node.reader()
+                        .scanStream(
+                                streamId,
+                                key,
+                                new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ true),
+                                count,
+                                node.reader().watermark(node.partitioning().partitionOf(key)),
+                                event -> {
+                                    isFound[0] =
+                                            CheckpointStreamNaming.baseOf(event)
+                                                            < event.streamVersion()
+                                                    || GroupLoader.hasRejections(
+                                                            event,
+                                                            node.partitioning().partitionCount());
+                                    return !isFound[0];
+                                });
+        return isFound[0];
     }
 }

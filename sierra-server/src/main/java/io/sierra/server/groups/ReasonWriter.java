@@ -13,6 +13,8 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.Rejection;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ScanRange;
@@ -25,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,21 +42,26 @@ final class ReasonWriter {
     /** Well below the hour for which the cleanup keeps a record that no group refers to. */
     private static final long REUSE_MILLIS = TimeUnit.MINUTES.toMillis(15);
 
+    /** Further reasons for one event are stored only each time that its deliveries have doubled. */
+    private static final int MAX_REVISIONS = 8;
+
     private final Node node;
+    private final @Nullable Group group;
     private final EventReader reader;
     private final Map<RejectedEvent, RejectedEvent> stored = new HashMap<>();
 
     /** One partition's new records, in the order of their events. */
     private record Batch(int partitionId, List<RejectedEvent> events, Command.AppendMany append) {}
 
-    private ReasonWriter(Node node) {
+    private ReasonWriter(Node node, @Nullable Group group) {
+        this.group = group;
         this.node = node;
         this.reader = node.reader().withoutRetries();
     }
 
-    /** Returns the rejections with the sequences of their reasons. Blocks. */
-    static List<RejectedEvent> store(List<RejectedEvent> events, Node node) {
-        ReasonWriter writer = new ReasonWriter(node);
+    /** Returns the rejections with the sequences of their reasons, given a recent state. Blocks. */
+    static List<RejectedEvent> store(List<RejectedEvent> events, Node node, @Nullable Group group) {
+        ReasonWriter writer = new ReasonWriter(node, group);
         Map<Integer, List<RejectedEvent>> open =
                 events.stream()
                         .filter(each -> each.event() != null)
@@ -107,10 +115,17 @@ final class ReasonWriter {
         List<NewEvent> records = new ArrayList<>();
         for (RejectedEvent rejected : events) {
             Unacknowledged.Event event = rejected.event();
-            if (event != null && FirstEvent.isIntact(reader, id, event.sequence(), end)) {
+            FailedStream.Attempts attempts = attemptsOf(event);
+            FailedStream.Reason known = attempts.reason();
+            if (known != null
+                    && known.revision() >= MAX_REVISIONS
+                    && Integer.bitCount(attempts.deliveries()) > 1
+                    && rejected.request().delayMillis() != Rejection.PARK) {
+                stored.put(rejected, rejected.withReasonAt(known.sequence()));
+            } else if (event != null && FirstEvent.isIntact(reader, id, event.sequence(), end)) {
                 StreamId stream = StreamId.of(event.stream());
                 var reason = new ReasonRecord(event.version(), rejected.request().reason());
-                Optional<Long> earlier = findRecent(reason, stream, id, end);
+                Optional<Long> earlier = findEqual(reason, known, stream, id, end);
                 if (earlier.isPresent()) {
                     stored.put(rejected, rejected.withReasonAt(earlier.get()));
                 } else {
@@ -131,8 +146,20 @@ final class ReasonWriter {
                         new Command.AppendMany(ReasonRecord.keyOf(id), records, checks)));
     }
 
+    private FailedStream.Attempts attemptsOf(Unacknowledged.@Nullable Event event) {
+        if (group == null || event == null) {
+            return FailedStream.Attempts.NONE;
+        }
+        return group.partitions().get(event.partitionId()).attemptsOf(event);
+    }
+
     /** Finds an equal record, so that the retries during an outage do not each store a copy. */
-    private Optional<Long> findRecent(ReasonRecord reason, StreamId stream, int id, long end)
+    private Optional<Long> findEqual(
+            ReasonRecord reason,
+            FailedStream.@Nullable Reason known,
+            StreamId stream,
+            int id,
+            long end)
             throws IOException {
         long oldestNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis() - REUSE_MILLIS);
         return FirstEvent.inStream(
@@ -142,7 +169,10 @@ final class ReasonWriter {
                 new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ true),
                 end,
                 last ->
-                        last.timestampNanos() > oldestNanos
+                        (last.timestampNanos() > oldestNanos
+                                                || (known != null
+                                                        && known.sequence()
+                                                                == last.partitionSequence()))
                                         && reason.equals(
                                                 ReasonRecord.parse(
                                                         payloadOf(last), metadataOf(last)))

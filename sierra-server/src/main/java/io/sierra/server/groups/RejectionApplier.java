@@ -1,38 +1,43 @@
 package io.sierra.server.groups;
 
 import io.sierra.server.groups.Group.Share;
+import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.FailedStream.Attempts;
+import io.sierra.server.groups.internal.FailedStream.Reason;
+import io.sierra.server.groups.internal.FailedStream.State;
 import io.sierra.server.groups.internal.Rejection;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Combines an acknowledgement and its rejections into one state, so that no stored checkpoint
- * passes a rejected event whose stream is not parked.
+ * passes a rejected event whose stream is not set aside.
  *
  * <p>A rejection takes effect only if its own acknowledgement passes the event. A repeated or
- * outdated request therefore parks nothing. Use one instance for one change.
+ * outdated request therefore counts no delivery. Use one instance for one change.
  */
 final class RejectionApplier {
+    /** So many failing streams indicate an outage, which must not leave streams to an operator. */
+    private static final int OUTAGE_STREAMS = 100;
+
     private final Group before;
     private final List<Share> shares;
-    private final Map<String, RejectionNote> notes;
-    private final GroupOptions options;
+    private final long backoffMillis;
     private final long nowMillis;
 
-    /** Counts the streams of both states, so that a redelivered stream always keeps its place. */
-    private long parkedCount;
+    /** The further streams that fit. Without room, a rejection holds back its whole partition. */
+    private long room;
 
     /** Takes the states before and after the acknowledgement. */
-    RejectionApplier(Group before, Group acknowledged, GroupOptions options, long nowMillis) {
+    RejectionApplier(
+            Group before, Group acknowledged, long backoffMillis, int capacity, long nowMillis) {
         this.before = before;
         this.shares = new ArrayList<>(acknowledged.partitions());
-        this.notes = new HashMap<>(options.notes());
-        this.options = options;
+        this.backoffMillis = backoffMillis;
         this.nowMillis = nowMillis;
-        this.parkedCount = before.parkedStreams().count();
+        this.room = (long) capacity - before.failedCount();
     }
 
     /**
@@ -45,17 +50,13 @@ final class RejectionApplier {
         events.stream()
                 .sorted(Comparator.comparingLong(each -> each.request().sequence()))
                 .forEach(each -> shares.set(each.request().partitionId(), with(each, restarts)));
-        if (parkedCount >= SetAside.MAX_STREAMS) {
-            // So many failures indicate an outage, which must not leave streams to an operator.
-            long retryAt = nowMillis + RedeliveryBackoff.longestMillis(options.backoffMillis());
-            notes.replaceAll((_, note) -> note.isExhausted() ? note.retriedAt(retryAt) : note);
+        Group next = before.withShares(shares);
+        if (next.failedCount() - next.count(State.PARKED) < OUTAGE_STREAMS) {
+            return next;
         }
-        return before.withShares(shares);
-    }
-
-    /** Returns the options to store with the result of {@link #apply}. */
-    GroupOptions options() {
-        return options.withNotes(notes);
+        long retryMillis = nowMillis + RedeliveryBackoff.longestMillis(backoffMillis);
+        return next.withEach(share ->
+                share.changing(State.EXHAUSTED, stream -> stream.delayedUntil(retryMillis)));
     }
 
     private Share with(RejectedEvent rejected, boolean restarts) {
@@ -63,71 +64,93 @@ final class RejectionApplier {
         Share old = before.partitions().get(id);
         Share share = shares.get(id);
         Unacknowledged.Event event = rejected.event();
-        if (event == null || !old.isOpen(event.stream(), event.sequence())) {
-            // The member has skipped the later events of the stream, which must not count as
-            // handled.
+        if (restarts && (event == null || !old.isOpen(event.stream(), event.sequence()))) {
+            return old; // voids the token, whose member has skipped the stream's later events
+        }
+        if (event == null) {
             return old.restarted();
         }
-        if (share.isOpen(event.stream(), event.sequence())) {
-            return share;
+        FailedStream previous = old.failed().find(event.stream());
+        FailedStream next;
+        if (!old.isOpen(event.stream(), event.sequence())) {
+            // The member has skipped the stream's later events, which must not count as handled.
+            if (previous == null) {
+                return old.restarted();
+            }
+            next = previous.fenced();
+        } else if (share.isOpen(event.stream(), event.sequence())) {
+            FailedStream current = share.failed().find(event.stream());
+            if (restarts || previous == null || current == null) {
+                return share;
+            }
+            next = current.fenced(); // the member will also skip a retry that is in flight
+        } else if (previous == null && room-- <= 0) {
+            return heldBack(share, event, old.aside().deliveriesWith(event));
+        } else {
+            next =
+                    failed(
+                            rejected,
+                            event,
+                            old,
+                            previous == null
+                                    ? nowMillis
+                                    : Math.max(nowMillis, previous.failedMillis() + 1));
         }
-        AsideStream previous = old.aside().find(event.stream());
-        RejectionNote note = previous == null ? null : options.noteOf(id, previous);
-        boolean continuesCount =
-                note != null && note.sequence() == event.sequence() && note.retryAtMillis() != 0;
-        int deliveries =
-                old.aside().deliveriesWith(event)
-                        + (note != null && continuesCount ? note.deliveries() : 0);
-        if (previous == null && parkedCount >= SetAside.MAX_STREAMS) {
-            long backoff =
-                    RedeliveryBackoff.delayMillis(
-                            options.backoffMillis(), deliveries, before.maxDeliveries());
-            SetAside aside = share.aside();
-            long round = Math.max(aside.round() + 1, nowMillis + backoff);
-            return new Share(
-                    event.sequence(),
-                    share.owner(),
-                    new SetAside(
-                            round,
-                            aside.suspectsEnd(),
-                            event.sequence(),
-                            deliveries,
-                            aside.streams()));
-        }
-        parkedCount += previous == null ? 1 : 0;
-        // Receipts tell two parkings of a stream apart by their times.
-        long atMillis = previous == null ? nowMillis : Math.max(nowMillis, previous.atMillis() + 1);
-        SetAside aside = share.aside().with(event, atMillis);
-        String key = RejectionNote.keyOf(id, aside.streams().getLast());
-        boolean wasHeldBack = previous == null && deliveries > 1 && old.aside().blamesRejection();
-        notes.put(key, noteOf(rejected, deliveries, wasHeldBack));
-        Share parked = new Share(share.next(), share.owner(), aside);
-        return restarts ? parked.restarted() : parked;
+        Share changed = share.with(share.failed().with(next));
+        return restarts ? changed.restarted() : changed;
     }
 
-    private RejectionNote noteOf(RejectedEvent rejected, int deliveries, boolean wasHeldBack) {
-        // Rejections at the limit of parked streams have not had the long delay for an outage.
-        int failures =
-                wasHeldBack && before.maxDeliveries() > 1
-                        ? Math.min(deliveries, before.maxDeliveries() - 1)
-                        : deliveries;
-        long backoffMillis =
-                RedeliveryBackoff.streamDelayMillis(
-                        options.backoffMillis(), failures, before.maxDeliveries());
+    private Share heldBack(Share share, Unacknowledged.Event event, int deliveries) {
+        SetAside aside = share.aside();
+        long delay =
+                RedeliveryBackoff.delayMillis(backoffMillis, deliveries, before.maxDeliveries());
+        long round = Math.max(aside.round() + 1, nowMillis + delay);
+        return new Share(
+                event.sequence(),
+                share.owner(),
+                new SetAside(
+                        round, aside.suspectsEnd(), event.sequence(), deliveries, aside.streams()));
+    }
+
+    private FailedStream failed(
+            RejectedEvent rejected, Unacknowledged.Event event, Share old, long failedMillis) {
+        int limit = before.maxDeliveries();
+        Attempts earlier = old.attemptsOf(event);
+        int deliveries = earlier.deliveries() + old.aside().deliveriesWith(event);
+        // An event that has held back its partition has not had the long delay for an outage.
+        boolean wasHeldBack =
+                old.aside().deliveriesWith(event) > 1 && old.aside().blamesRejection();
+        int failures = wasHeldBack && limit > 1 ? Math.min(deliveries, limit - 1) : deliveries;
         long delay = rejected.request().delayMillis();
-        boolean isExhausted =
-                delay == Rejection.BACKOFF
-                        && before.maxDeliveries() > 0
-                        && failures >= before.maxDeliveries();
-        long retryAt =
-                isExhausted || delay == Rejection.PARK
-                        ? 0
-                        : nowMillis + (delay == Rejection.BACKOFF ? backoffMillis : delay);
-        return new RejectionNote(
-                rejected.request().sequence(),
-                deliveries,
-                retryAt,
-                isExhausted,
-                rejected.reasonSequence());
+        State state = delay == Rejection.PARK ? State.PARKED : State.DELAYED;
+        if (delay == Rejection.BACKOFF) {
+            state = limit > 0 && failures >= limit ? State.EXHAUSTED : State.DELAYED;
+            delay = RedeliveryBackoff.streamDelayMillis(backoffMillis, failures, limit);
+        }
+        return new FailedStream(
+                event.stream(),
+                event.version(),
+                event.sequence(),
+                failedMillis,
+                state,
+                state.isParked() ? 0 : nowMillis + delay,
+                new Attempts(
+                        deliveries,
+                        /* crashes= */ 0,
+                        /* suspectsEnd= */ 0,
+                        reasonOf(rejected, earlier.reason())));
+    }
+
+    private static @Nullable Reason reasonOf(RejectedEvent rejected, @Nullable Reason earlier) {
+        if (rejected.reasonSequence().isEmpty()) {
+            return null;
+        }
+        long sequence = rejected.reasonSequence().getAsLong();
+        if (earlier == null) {
+            return new Reason(sequence, /* revision= */ 0);
+        }
+        return earlier.sequence() == sequence
+                ? earlier
+                : new Reason(sequence, earlier.revision() + 1);
     }
 }

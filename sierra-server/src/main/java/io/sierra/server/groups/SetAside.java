@@ -1,11 +1,14 @@
 package io.sierra.server.groups;
 
-import io.sierra.server.groups.AsideStream.State;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.groups.Unacknowledged.Event;
-import java.util.ArrayList;
+import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.FailedStream.State;
+import io.sierra.server.groups.internal.FailedStreams;
+import java.util.AbstractList;
+import java.util.Iterator;
 import java.util.List;
-import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
+import java.util.Objects;
 
 /**
  * The parked streams and suspected poison events of a consumer group in one partition.
@@ -15,58 +18,82 @@ import org.jspecify.annotations.Nullable;
  * a time. A failed delivery counts against an event only if it was the member's only unacknowledged
  * event.
  *
- * <p>The partition's checkpoint advances past a parked stream. To redeliver the stream, the
- * partition is reread from the stream's sequence, delivering only that stream up to the checkpoint.
- * The stream's events thus keep their order, and none is held in memory.
+ * <p>The partition's checkpoint advances past a {@link FailedStream}, which has its own cursor.
  *
- * @param round the parking epoch, raised by each change that requires a handover. Checkpoints of an
- *     earlier epoch are ignored, because they skipped different streams
+ * @param round the parking epoch, raised by each change that restarts the partition's reader.
+ *     Checkpoints of an earlier epoch are ignored, because they skipped different streams
  * @param suspectsEnd events before this sequence are delivered one at a time; 0 for none
  * @param blamed the sequence of the event to which {@code deliveries} refers
  * @param deliveries the failed deliveries of that event; 0 if no event is blamed
+ * @param streams a deprecated view of the failed streams
  */
+@SuppressWarnings("deprecation")
 public record SetAside(
         long round, long suspectsEnd, long blamed, int deliveries, List<AsideStream> streams) {
     /** The state of a partition that has never had a suspect or a parked stream. */
     public static final SetAside NOTHING = new SetAside(0, 0, 0, 0, List.of());
 
-    /** Maximum number of parked streams per group, because every stored state lists them all. */
+    /** A group's limit of failed streams while the cluster has a node before release 0.7.0. */
     public static final int MAX_STREAMS = 100;
 
     public SetAside {
-        streams = List.copyOf(streams);
+        if (!(streams instanceof View)) {
+            FailedStreams failed = FailedStreams.NONE;
+            for (AsideStream stream : streams) {
+                failed = failed.with(stream.toFailedStream());
+            }
+            streams = new View(failed);
+        }
     }
 
-    /** Returns the sequence at which a member starts to read, given the partition's checkpoint. */
-    long start(long next) {
-        return streams.stream()
-                .filter(stream -> stream.state() == State.RETURNING)
-                .mapToLong(AsideStream::sequence)
-                .reduce(next, Math::min);
+    /** Lets the released record component carry the failed streams. */
+    private static final class View extends AbstractList<AsideStream> {
+        private final FailedStreams failed;
+
+        View(FailedStreams failed) {
+            this.failed = failed;
+        }
+
+        @Override
+        public Iterator<AsideStream> iterator() {
+            return copy().iterator();
+        }
+
+        @Override
+        public AsideStream get(int index) {
+            return copy().get(index);
+        }
+
+        @Override
+        public int size() {
+            return failed.size();
+        }
+
+        private List<AsideStream> copy() {
+            return failed.all().stream()
+                    .sorted(FailedStream.OLDEST_FIRST)
+                    .map(AsideStream::of)
+                    .toList();
+        }
     }
 
-    /** Returns the sequence before which all events are acknowledged, even in parked streams. */
+    @Internal
+    public FailedStreams failed() {
+        return ((View) streams).failed;
+    }
+
+    SetAside with(FailedStreams failed) {
+        return new SetAside(round, suspectsEnd, blamed, deliveries, new View(failed));
+    }
+
+    /** Returns the sequence before which all events are acknowledged, even in failed streams. */
     long firstOpen(long next) {
-        return streams.stream().mapToLong(AsideStream::sequence).reduce(next, Math::min);
-    }
-
-    boolean withholds(String stream) {
-        return streams.stream()
-                .anyMatch(known -> known.id().equals(stream) && known.state() != State.RETURNING);
-    }
-
-    @Nullable AsideStream find(String stream) {
-        return streams.stream().filter(known -> known.id().equals(stream)).findAny().orElse(null);
+        return failed().all().stream().mapToLong(FailedStream::sequence).reduce(next, Math::min);
     }
 
     /** Returns true if the blamed event was rejected, which unlike a crash leaves no suspects. */
     boolean blamesRejection() {
         return suspectsEnd <= blamed;
-    }
-
-    /** Returns true if a stream's redelivery is waiting for the partition to be handed over. */
-    boolean isDue() {
-        return streams.stream().anyMatch(stream -> stream.state() == State.DUE);
     }
 
     /** Returns the event's number of failed deliveries after one more failure. */
@@ -89,62 +116,57 @@ public record SetAside(
                 streams);
     }
 
-    /** Parks an event and the rest of its stream. */
+    /** Parks the blamed event and the rest of its stream. */
     SetAside with(Event event, long nowMillis) {
-        List<AsideStream> more = new ArrayList<>(streams);
-        more.removeIf(known -> known.id().equals(event.stream()));
-        more.add(
-                new AsideStream(
+        var attempts =
+                new FailedStream.Attempts(
+                        /* rejections= */ 0,
+                        deliveriesWith(event),
+                        event.sequence() + 1,
+                        /* reason= */ null);
+        var parked =
+                new FailedStream(
                         event.stream(),
                         event.version(),
                         event.sequence(),
                         nowMillis,
-                        State.WAITING));
-        return new SetAside(round, suspectsEnd, 0, 0, more);
+                        State.PARKED,
+                        /* dueMillis= */ 0,
+                        attempts);
+        return new SetAside(round, suspectsEnd, 0, 0, new View(failed().with(parked)));
     }
 
-    SetAside withEach(UnaryOperator<AsideStream> change) {
-        return new SetAside(
-                round, suspectsEnd, blamed, deliveries, streams.stream().map(change).toList());
+    /** Removes the streams that have caught up. Call only while no member reads the partition. */
+    SetAside withoutCaughtUp(long next) {
+        return with(
+                failed().changing(
+                                failed().in(State.RESUMING),
+                                stream -> stream.sequence() < next ? stream : null));
     }
 
-    /** Starts the requested redeliveries. Called while no member reads the partition. */
-    SetAside handedOver(long next) {
-        if (!isDue()) {
-            return this;
-        }
-        List<AsideStream> left =
-                streams.stream()
-                        .map(parked ->
-                                parked.state() == State.DUE
-                                        ? parked.with(State.RETURNING, parked.sequence())
-                                        : parked)
-                        .filter(parked -> parked.isWaiting() || parked.sequence() < next)
-                        .toList();
-        return new SetAside(round + 1, suspectsEnd, blamed, deliveries, left);
-    }
-
-    /**
-     * Records a member's progress, and removes the redelivered streams that have caught up.
-     *
-     * @param acknowledged exclusive end of the sequences that the member has acknowledged
-     * @param next the partition's checkpoint; at least {@code acknowledged}
-     */
-    SetAside moved(long acknowledged, long next) {
-        List<AsideStream> left = new ArrayList<>();
-        for (AsideStream stream : streams) {
-            if (stream.state() != State.RETURNING) {
-                left.add(stream);
-            } else if (acknowledged < next) {
-                left.add(stream.with(State.RETURNING, Math.max(stream.sequence(), acknowledged)));
-            }
-        }
+    /** Clears the suspects before an acknowledged sequence. */
+    SetAside moved(long acknowledged) {
         boolean isCleared = acknowledged > blamed;
         return new SetAside(
                 round,
                 acknowledged < suspectsEnd ? suspectsEnd : 0,
                 isCleared ? 0 : blamed,
                 isCleared ? 0 : deliveries,
-                left);
+                streams);
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof SetAside that
+                && round == that.round
+                && suspectsEnd == that.suspectsEnd
+                && blamed == that.blamed
+                && deliveries == that.deliveries
+                && failed().equals(that.failed());
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(round, suspectsEnd, blamed, deliveries, failed());
     }
 }

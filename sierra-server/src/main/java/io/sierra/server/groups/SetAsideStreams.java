@@ -2,18 +2,26 @@ package io.sierra.server.groups;
 
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
 import java.io.IOException;
+import java.lang.ref.SoftReference;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,11 +34,12 @@ public final class SetAsideStreams {
     private static final Logger LOG = LoggerFactory.getLogger(SetAsideStreams.class);
     private static final int PAGE_STREAMS = 1_000;
 
-    /** Approximate memory use of a group's summary or of a parked stream, excluding its name. */
+    /** Approximate memory use of a group's summary , excluding its name. */
     private static final int ENTRY_BYTES = 200;
 
     private final Node node;
     private final long limitBytes;
+    private final GroupCache cache;
 
     /** Every group that can park streams, and as a cache, some of the other groups. */
     private final Map<StreamId, Summary> groups = new HashMap<>();
@@ -41,9 +50,44 @@ public final class SetAsideStreams {
     /** A stream id within one partition. Other partitions may have a stream with the same id. */
     public record Place(int partitionId, String stream) {}
 
-    /** What retention needs from the state of a group, as of a version of the group's stream. */
+    /**
+     * What retention needs from the state of a group, as of a version of the group's stream.
+     *
+     * @param streams supplies null if a large group has been dropped from memory
+     */
     private record Summary(
-            long version, boolean usesParking, Map<Place, Long> firsts, long bytes) {}
+            long version, boolean usesParking, Supplier<@Nullable Needed> streams, long bytes) {}
+
+    /** The failed streams of some groups, by partition id. Shares the groups' states. */
+    @Internal
+    public record Needed(Map<Integer, List<FailedStreams>> partitions) {
+        /** Returns the first sequence that a group needs from a stream. */
+        public OptionalLong firstSequence(int partitionId, String stream) {
+            return partitions.getOrDefault(partitionId, List.of()).stream()
+                    .flatMap(each -> Stream.ofNullable(each.find(stream)))
+                    .mapToLong(FailedStream::sequence)
+                    .min();
+        }
+
+        /** Returns a stream once for each group in which the stream has failed. */
+        public Stream<FailedStream> streams(int partitionId) {
+            return partitions.getOrDefault(partitionId, List.of()).stream()
+                    .flatMap(each -> each.all().stream());
+        }
+
+        private void add(int partitionId, FailedStreams streams) {
+            if (!streams.isEmpty()) {
+                partitions.computeIfAbsent(partitionId, _ -> new ArrayList<>()).add(streams);
+            }
+        }
+
+        private long count() {
+            return partitions.values().stream()
+                    .flatMap(List::stream)
+                    .mapToLong(FailedStreams::size)
+                    .sum();
+        }
+    }
 
     public SetAsideStreams(Node node) {
         this(node, Share.PARKED_STREAMS.bytes());
@@ -52,6 +96,7 @@ public final class SetAsideStreams {
     SetAsideStreams(Node node, long limitBytes) {
         this.node = node;
         this.limitBytes = limitBytes;
+        this.cache = GroupCache.of(node);
     }
 
     /**
@@ -59,13 +104,25 @@ public final class SetAsideStreams {
      * streams being redelivered. For a group in an offline partition, uses the last state read.
      */
     public Map<Place, Long> firstSequences() throws GroupException, IOException {
+        Needed needed = needed();
+        Map<Place, Long> firsts = new HashMap<>();
+        for (int id : needed.partitions.keySet()) {
+            needed.streams(id)
+                    .forEach(each ->
+                            firsts.merge(new Place(id, each.id()), each.sequence(), Math::min));
+        }
+        return firsts;
+    }
+
+    /** Like {@link #firstSequences}, without copying the streams. */
+    @Internal
+    public Needed needed() throws GroupException, IOException {
         if (hasReadAll) {
             tryToReadChanged();
         } else {
             readAll();
             hasReadAll = true;
         }
-        Map<Place, Long> firsts = new HashMap<>();
         for (StreamId id : List.copyOf(groups.keySet())) {
             int partitionId = partitionOf(id);
             if (Objects.requireNonNull(groups.get(id)).usesParking() && isOnline(partitionId)) {
@@ -75,10 +132,18 @@ public final class SetAsideStreams {
                 read(id, reader.streamVersion(id, id.defaultPartitionKey(), end));
             }
         }
-        for (Summary group : groups.values()) {
-            group.firsts().forEach((place, first) -> firsts.merge(place, first, Math::min));
+        Needed all = new Needed(new HashMap<>());
+        long count = 0;
+        for (Map.Entry<StreamId, Summary> group : groups.entrySet()) {
+            Needed known = group.getValue().streams().get();
+            Needed streams = known == null ? neededBy(load(group.getKey())) : known;
+            streams.partitions.forEach((id, each) -> each.forEach(one -> all.add(id, one)));
+            count += streams.count();
+            if (count * GroupMemory.STREAM_BYTES > Share.STATE.bytes()) {
+                throw tooLarge(Share.STATE.bytes());
+            }
         }
-        return firsts;
+        return all;
     }
 
     private int partitionOf(StreamId id) {
@@ -91,10 +156,7 @@ public final class SetAsideStreams {
         if (known != null && known.version() >= lastVersion) {
             return;
         }
-        GroupStateStream stream = new GroupStateStream(node, id);
-        stream.refresh();
-        stream.requireLoaded();
-        Summary summary = summaryOf(stream);
+        Summary summary = summaryOf(load(id));
         if (known != null && known.version() >= summary.version()) {
             return; // read from a replica that lags
         }
@@ -104,50 +166,50 @@ public final class SetAsideStreams {
             groups.put(id, summary);
             heldBytes = otherBytes + summary.bytes();
         } else if (summary.usesParking()) {
-            throw new GroupException(
-                    ("OOM the consumer groups with MAXDELIVERIES and their parked streams exceed"
-                                    + " the %d bytes that the heap allows; resume parked streams,"
-                                    + " or delete unused groups")
-                            .formatted(limitBytes));
+            throw tooLarge(limitBytes);
         } else {
             groups.remove(id);
             heldBytes = otherBytes;
         }
     }
 
+    private static GroupException tooLarge(long bytes) {
+        return new GroupException(
+                ("OOM the consumer groups with MAXDELIVERIES and their parked streams exceed"
+                                + " the %d bytes that the heap allows; resume parked streams,"
+                                + " or delete unused groups")
+                        .formatted(bytes));
+    }
+
+    private GroupStateStream load(StreamId id) throws GroupException, IOException {
+        GroupStateStream stream = new GroupStateStream(node, id, cache);
+        stream.refresh();
+        stream.requireLoaded();
+        return stream;
+    }
+
     private static Summary summaryOf(GroupStateStream stream) {
         Group group = stream.group();
-        Map<Place, Long> firsts = new HashMap<>();
-        if (group != null) {
-            addFirsts(group, firsts);
-        }
-        // An older filter unparks the events that it does not select, without handling them.
-        Group rolledBack = stream.options().history().saved();
-        if (rolledBack != null) {
-            addFirsts(rolledBack, firsts);
-        }
-        long bytes = (long) ENTRY_BYTES + stream.streamId().utf8().length;
-        for (Place place : firsts.keySet()) {
-            bytes += ENTRY_BYTES + place.stream().length();
-        }
+        Needed streams = neededBy(stream);
+        boolean isLarge = streams.count() > SetAside.MAX_STREAMS;
         return new Summary(
                 stream.nextVersion() - 1,
-                usesParking(group) || !firsts.isEmpty(),
-                Map.copyOf(firsts),
-                bytes);
+                streams.count() > 0 || (group != null && group.maxDeliveries() > 0),
+                isLarge ? new SoftReference<>(streams)::get : () -> streams,
+                (isLarge ? 0 : GroupMemory.STREAM_BYTES * streams.count())
+                        + ENTRY_BYTES
+                        + stream.streamId().utf8().length);
     }
 
-    private static boolean usesParking(@Nullable Group group) {
-        return group != null
-                && (group.maxDeliveries() > 0 || group.parkedStreams().findAny().isPresent());
-    }
-
-    private static void addFirsts(Group group, Map<Place, Long> firsts) {
-        for (int id = 0; id < group.partitions().size(); id++) {
-            for (AsideStream aside : group.partitions().get(id).aside().streams()) {
-                firsts.merge(new Place(id, aside.id()), aside.sequence(), Math::min);
+    private static Needed neededBy(GroupStateStream stream) {
+        Needed needed = new Needed(new HashMap<>());
+        // An older filter unparks the events that it does not select, without handling them.
+        for (Group group : Arrays.asList(stream.group(), stream.options().history().saved())) {
+            for (int id = 0; group != null && id < group.partitions().size(); id++) {
+                needed.add(id, group.partitions().get(id).failed());
             }
         }
+        return needed;
     }
 
     /** Reads all groups, after catching up: a node that has just started may be missing a group. */

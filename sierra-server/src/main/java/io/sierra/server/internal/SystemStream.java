@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param <X> the exception that reports a rejected update
  */
 public final class SystemStream<X extends Exception> {
-    private static final int MAX_ATTEMPTS = 100;
+    public static final int MAX_ATTEMPTS = 100;
 
     private final Node node;
     private final StreamId streamId;
@@ -58,7 +58,15 @@ public final class SystemStream<X extends Exception> {
      * @param onAppended receives the stream version of the committed event
      */
     public record Change(
-            String eventName, byte[] payload, long baseVersion, LongConsumer onAppended) {
+            String eventName,
+            byte[] payload,
+            byte[] metadata,
+            long baseVersion,
+            LongConsumer onAppended) {
+        public Change(String eventName, byte[] payload, long baseVersion, LongConsumer onAppended) {
+            this(eventName, payload, /* metadata= */ new byte[0], baseVersion, onAppended);
+        }
+
         public Change(String eventName, byte[] payload, long baseVersion) {
             this(eventName, payload, baseVersion, _ -> {});
         }
@@ -137,6 +145,18 @@ public final class SystemStream<X extends Exception> {
         }
     }
 
+    /** Appends an event once; returns false after a conflict. */
+    public boolean tryAppend(Change change) throws X {
+        return switch (append(change)) {
+            case Appended appended -> {
+                change.onAppended.accept(appended.events().getFirst().streamVersion());
+                yield true;
+            }
+            case Refused(Failure.WrongExpectedVersion _) -> false;
+            case Refused(Failure failure) -> throw toException.apply(failure);
+        };
+    }
+
     private AppendResult append(Change change) {
         NewEvent event =
                 new NewEvent(
@@ -148,11 +168,11 @@ public final class SystemStream<X extends Exception> {
                                 : ExpectedVersion.at(change.baseVersion),
                         NewEvent.NOW,
                         change.payload,
-                        /* metadata= */ new byte[0]);
+                        change.metadata);
         return BlockingAppend.to(node, new Command.Append(key, event));
     }
 
-    private void backOff() {
+    public void backOff() {
         try {
             Thread.sleep(retryBackoff);
         } catch (InterruptedException _) {

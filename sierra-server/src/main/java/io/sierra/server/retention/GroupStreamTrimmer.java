@@ -3,6 +3,7 @@ package io.sierra.server.retention;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.server.groups.PositionStreams;
+import io.sierra.storage.Features;
 import io.sierra.storage.read.ListedStream;
 import java.io.IOException;
 import java.time.Duration;
@@ -10,7 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Trims the {@code $group-} streams, of which only the newest state is read. Not thread-safe. */
+/**
+ * Trims the {@code $group-} streams, of which only the newest state is read. In a store without
+ * trims, only the retries of a group cause the first trim. Not thread-safe.
+ */
 final class GroupStreamTrimmer {
     /** Minimum obsolete group states to trim at once: about ten minutes' worth for a busy group. */
     static final int MIN_TRIMMED_STATES = 120;
@@ -51,7 +55,9 @@ final class GroupStreamTrimmer {
         for (ListedStream listed : pages.next(STEP_STREAMS)) {
             StreamIdWithPartitionKey stream = StreamIdWithPartitionKey.of(listed);
             if (listed.events() > MIN_TRIMMED_STATES
-                    && OwnStreams.isOwnKey(stream.id(), stream.key())) {
+                    && OwnStreams.isOwnKey(stream.id(), stream.key())
+                    && (node.features().contains(Features.EXPIRED)
+                            || PositionStreams.hasRetries(node, stream.id(), MIN_TRIMMED_STATES))) {
                 long end = PositionStreams.outdatedEnd(node, stream.id());
                 TombstoneWriter.Tombstone tombstone =
                         trimPlanner.before(/* rule= */ null, stream, end, MIN_TRIMMED_STATES);

@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages a store's retention policies on one node, and runs the tasks that enforce them. Nothing
- * is trimmed until the store has the feature {@link Features#EXPIRED}, which the first policy
- * enables. Methods are thread-safe, and block unless stated otherwise.
+ * Manages a store's retention policies on one node, and runs the tasks that enforce them. No
+ * application event is trimmed until the store has the feature {@link Features#EXPIRED}, which the
+ * first policy enables. Methods are thread-safe, and block unless stated otherwise.
  */
 public final class Retention implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
@@ -317,8 +317,9 @@ public final class Retention implements AutoCloseable {
             if (options.isEnabled()) {
                 policyStore.change(
                         SystemStreamKind.Names.RETENTION_ENABLED, state -> state, /* user= */ null);
+                return false;
             }
-            return false;
+            return groupTrimmer.step(policyStore.rules());
         }
         PolicySet rules =
                 (appliedPolicies == null ? policyStore.latest() : policyStore.refresh()).rules();

@@ -14,7 +14,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.groups.SetAsideStreams;
+import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
@@ -236,9 +236,11 @@ final class TimeRetention {
             throws IOException, RetentionException {
         trimPlanner.beginBatch();
         List<String> names =
-                trimPlanner.parkedSequences().keySet().stream()
-                        .filter(place -> place.partitionId() == task.partitionId)
-                        .map(SetAsideStreams.Place::stream)
+                trimPlanner
+                        .parkedSequences()
+                        .streams(task.partitionId)
+                        .map(FailedStream::id)
+                        .distinct()
                         .filter(stream -> stream.startsWith(task.rule.name()))
                         .sorted()
                         .toList();

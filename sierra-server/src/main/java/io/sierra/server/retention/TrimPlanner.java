@@ -10,7 +10,8 @@ import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
-import java.util.Map;
+import java.lang.ref.SoftReference;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +23,8 @@ final class TrimPlanner {
     private final StreamGroups workers;
     private final SetAsideStreams parkedStreams;
 
-    /** The parked streams, cached for one batch; null until a tombstone needs them. */
-    private @Nullable Map<SetAsideStreams.Place, Long> parkedSequences;
+    /** The parked streams, cached for one batch; empty until a tombstone needs them. */
+    private SoftReference<SetAsideStreams.Needed> parked = new SoftReference<>(null);
 
     TrimPlanner(Node node, StreamGroups workers) {
         this.node = node;
@@ -33,19 +34,21 @@ final class TrimPlanner {
 
     /** Begins a batch of tombstones, for which the {@code EPSUB} groups are read at most once. */
     void beginBatch() {
-        parkedSequences = null;
+        parked.clear();
     }
 
     /** Returns, for each parked stream, the first sequence that an {@code EPSUB} group needs. */
-    Map<SetAsideStreams.Place, Long> parkedSequences() throws IOException, RetentionException {
-        if (parkedSequences == null) {
+    SetAsideStreams.Needed parkedSequences() throws IOException, RetentionException {
+        SetAsideStreams.Needed needed = parked.get();
+        if (needed == null) {
             try {
-                parkedSequences = parkedStreams.firstSequences();
+                needed = parkedStreams.needed();
             } catch (GroupException e) {
                 throw new RetentionException("cannot read the consumer groups: " + e.getMessage());
             }
+            parked = new SoftReference<>(needed);
         }
-        return parkedSequences;
+        return needed;
     }
 
     int partitionOf(StreamIdWithPartitionKey stream) {
@@ -81,12 +84,9 @@ final class TrimPlanner {
 
     private long firstParkedVersion(StreamIdWithPartitionKey stream)
             throws IOException, RetentionException {
-        Long sequence =
-                parkedSequences()
-                        .get(
-                                new SetAsideStreams.Place(
-                                        partitionOf(stream), stream.id().toString()));
-        return sequence == null ? Long.MAX_VALUE : firstVersionFrom(stream, sequence);
+        OptionalLong sequence =
+                parkedSequences().firstSequence(partitionOf(stream), stream.id().toString());
+        return sequence.isEmpty() ? Long.MAX_VALUE : firstVersionFrom(stream, sequence.getAsLong());
     }
 
     /**

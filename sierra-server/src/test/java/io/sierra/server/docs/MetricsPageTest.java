@@ -86,7 +86,7 @@ final class MetricsPageTest {
                             "subscriptions|polls_|poller_|pushed_|group_",
                             """
                             The `member` label is the name that the client set with `CLIENT SETNAME`, or else the client's address.
-                            A [consumer group](../develop/consumer-groups.md) parks at most 100 streams.
+                            Parked and delayed streams share one [limit](limits.md#consumer-groups).
                             The poller metrics cover up to 1,000 [named `EFEED` consumers](../develop/feed.md#monitoring) that poll this node.
                             """),
                     new Section(

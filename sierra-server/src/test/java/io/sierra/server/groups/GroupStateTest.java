@@ -35,7 +35,7 @@ final class GroupStateTest {
     /** Hands partitions over, as the members' nodes would, until the group is balanced. */
     private static Group rebalanced(Group group) {
         for (Member member : group.members()) {
-            for (int id : group.partitionsToRelease(member.id())) {
+            for (int id : group.partitionsToMove(member.id())) {
                 return rebalanced(
                         group.handedOver(
                                 member.id(), Map.of(id, group.partitions().get(id).next())));

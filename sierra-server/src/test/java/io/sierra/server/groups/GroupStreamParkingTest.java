@@ -10,7 +10,9 @@ import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.Group.Member;
+import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.Receipt;
+import io.sierra.server.groups.internal.StreamProgress;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +21,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests how a consumer group parks and redelivers poison events. */
+@SuppressWarnings("deprecation") // also tests the released views
 final class GroupStreamParkingTest {
     private static final Filter ALL = new Filter(List.of(), "");
     private static final Member MEMBER = new Member(new UUID(0, 1), "", 0, 0);
@@ -58,36 +61,48 @@ final class GroupStreamParkingTest {
     }
 
     @Test
-    void atParkedStreamLimit_poisonEventBlocksUntilAStreamIsUnparked() {
-        for (int i = 0; i <= SetAside.MAX_STREAMS; i++) {
-            park(i, "s-" + i);
-        }
-        assertThat(group.waiting()).hasSize(SetAside.MAX_STREAMS);
-        assertThat(group.partitionsOf(MEMBER.id())).containsEntry(0, (long) SetAside.MAX_STREAMS);
+    void retriedStream_keepsItsCursor_andRejoinsOnlyAtTheCheckpoint() {
+        park(4, "a");
+        retryAll();
+        group = group.moved(MEMBER.id(), Map.of(0, 50L));
 
-        Map<Integer, Long> end = Map.of(0, (long) SetAside.MAX_STREAMS);
-        group =
-                group.redelivering(one -> one.id().equals("s-3"), false)
-                        .handedOver(MEMBER.id(), end);
-        assertThat(group.partitionsOf(MEMBER.id())).containsEntry(0, 3L);
-        group = group.moved(MEMBER.id(), end);
-        endWithOnly(SetAside.MAX_STREAMS, "late");
-
-        assertThat(group.waiting())
-                .extracting(AsideStream::id)
-                .contains("late")
-                .doesNotContain("s-3");
+        assertThat(group.partitionsToMove(MEMBER.id())).isEmpty();
+        assertThat(group.partitionsOf(MEMBER.id())).containsEntry(0, 50L);
+        assertThat(firstOpen()).isEqualTo(4);
+        rejoinAt(49);
+        assertThat(firstOpen()).isEqualTo(49);
+        rejoinAt(50);
+        assertThat(group.failedCount()).isZero();
     }
 
     @Test
-    void retriedStream_resumesAtParkedEventAfterHandover() {
-        park(4, "a");
-        group = group.redelivering(_ -> true, false).moved(MEMBER.id(), Map.of(0, 50L));
+    void retryAtTheCheckpoint_asAnOlderNodeStoresASkip_rejoins() {
+        var skipped = new AsideStream("a", 0, 5, 1, AsideStream.State.DUE);
+        group =
+                group.withShares(
+                        List.of(
+                                new Group.Share(
+                                        5,
+                                        MEMBER.id(),
+                                        new SetAside(1, 0, 0, 0, List.of(skipped)))));
 
-        assertThat(group.partitionsToRelease(MEMBER.id())).containsExactly(0);
-        group = group.handedOver(MEMBER.id(), Map.of(0, 60L));
-        assertThat(group.partitionsOf(MEMBER.id())).containsEntry(0, 4L);
-        assertThat(group.partitionsToRelease(MEMBER.id())).isEmpty();
+        rejoinAt(5);
+
+        assertThat(group.failedCount()).isZero();
+    }
+
+    private void retryAll() {
+        group = group.resuming(group.waiting(null, _ -> true), FailedStream::retried);
+    }
+
+    private void rejoinAt(long next) {
+        group =
+                group.advanced(
+                        List.of(new StreamProgress(0, "a", 1, next, 1, /* rejoins= */ true)));
+    }
+
+    private long firstOpen() {
+        return group.partitions().getFirst().firstOpen();
     }
 
     @Test
@@ -171,7 +186,7 @@ final class GroupStreamParkingTest {
     }
 
     private Receipt receipt(long next) {
-        return new Receipt(0, next, Receipt.parkingOf(group.partitions().getFirst().aside()));
+        return new Receipt(0, next, Receipt.parkingOf(group.partitions().getFirst().failed()));
     }
 
     @Test
@@ -180,12 +195,12 @@ final class GroupStreamParkingTest {
         park(4, "a");
         Receipt whileParked = receipt(20);
         assertThat(group.moved(whileParked).partitionsOf(MEMBER.id())).containsEntry(0, 20L);
-        group = group.redelivering(_ -> true, false).handedOver(MEMBER.id(), Map.of(0, 5L));
-
-        group = group.moved(beforeParking).moved(whileParked);
-        assertThat(group.partitionsOf(MEMBER.id())).containsEntry(0, 4L);
+        retryAll();
+        group = group.moved(beforeParking);
+        assertThat(firstOpen()).isEqualTo(4);
         assertThat(group.partitions().getFirst().next()).isEqualTo(10);
 
+        rejoinAt(10);
         group = group.moved(receipt(12)).moved(whileParked);
         assertThat(group.partitionsOf(MEMBER.id())).containsEntry(0, 12L);
     }

@@ -11,9 +11,11 @@ import io.sierra.cluster.NodeOptions;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Filter;
+import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.Receipt;
+import io.sierra.server.groups.internal.StreamProgress;
 import io.sierra.server.internal.StateBudget;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.storage.agent.AppendRequest;
@@ -154,7 +156,7 @@ final class LocalGroupCoordinatorTest {
     }
 
     private GroupStateStream stream() {
-        return new GroupStateStream(node, GroupStateStream.idOf("g"));
+        return new GroupStateStream(node, GroupStateStream.idOf("g"), new GroupCache());
     }
 
     private Group state() throws IOException {
@@ -174,15 +176,21 @@ final class LocalGroupCoordinatorTest {
     @Test
     void parkedEventThatIsLostWithoutATombstone_releasesItsStream() {
         isRepaired = true;
-        AsideStream lost = new AsideStream("s", 0, 0, 0, AsideStream.State.WAITING);
-        Group.Share share = new Group.Share(1, POLLER, new SetAside(0, 0, 0, 0, List.of(lost)));
+        Group.Share share =
+                new Group.Share(
+                        1,
+                        POLLER,
+                        SetAside.NOTHING.with(new Unacknowledged.Event(0, 0, "s", 0), 0));
         Group parked = new Group(ALL, 0, List.of(), List.of(share));
 
-        Group next =
-                new ParkedStreamScheduler(node, stream().streamId())
-                        .withDue(parked, GroupOptions.DEFAULT, Set.of(POLLER));
+        var obsolete =
+                new ObsoleteFailureDetector(node, new FailureLog(stream().streamId()))
+                        .find(parked, GroupOptions.DEFAULT, Set.of(POLLER));
 
-        assertThat(next.waiting()).isEmpty();
+        assertThat(
+                        parked.resuming(obsolete, FailedStream::retried)
+                                .count(FailedStream.State.RETRYING))
+                .isOne();
     }
 
     @ParameterizedTest
@@ -509,12 +517,11 @@ final class LocalGroupCoordinatorTest {
             shares.set(0, new Group.Share(3, null, SetAside.NOTHING.with(event, 1)));
             return known.withShares(shares);
         });
-        TestMember older = joinRelease(1);
+        joinRelease(1);
         change(known ->
-                known.redelivering(_ -> true, /* skips= */ false)
-                        .handedOver(older.id, Map.of(0, 3L))
-                        .moved(older.id, Map.of(0, 3L)));
-        assertThat(state().parkedStreams()).isEmpty();
+                known.advanced(List.of(new StreamProgress(0, "s", 1, 3, 1, /* rejoins= */ true))));
+
+        assertThat(state().failedCount()).isZero();
 
         assertThat(new SetAsideStreams(node).firstSequences())
                 .isEqualTo(Map.of(new SetAsideStreams.Place(0, "s"), 1L));

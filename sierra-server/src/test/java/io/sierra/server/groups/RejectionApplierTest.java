@@ -2,10 +2,14 @@ package io.sierra.server.groups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.groups.internal.Rejection;
+import io.sierra.server.groups.internal.StreamProgress;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.UUID;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,7 +22,6 @@ final class RejectionApplierTest {
     private static final long HELD_BACK = SetAside.MAX_STREAMS;
 
     private Group group = Group.startingAt(new long[1], ALL, 0).with(MEMBER, ALL);
-    private GroupOptions options = GroupOptions.DEFAULT;
 
     @ParameterizedTest
     @CsvSource({"5, 3", "5, 4", "5, 9", "2, 1"})
@@ -30,26 +33,19 @@ final class RejectionApplierTest {
         for (int i = 0; i < rejections; i++) {
             reject(HELD_BACK);
         }
-        redeliverAll();
-        group = group.moved(MEMBER.id(), Map.of(0, HELD_BACK));
+        assertThat(group.partitionsOf(MEMBER.id())).containsEntry(0, HELD_BACK);
+        group = group.withEach(share -> share.with(FailedStreams.NONE));
 
         reject(HELD_BACK);
-        assertThat(note().retryAtMillis()).isEqualTo(NOW_MILLIS + 600_000);
-        assertThat(note().deliveries()).isEqualTo(rejections + 1);
+        assertThat(heldBack().dueMillis()).isEqualTo(NOW_MILLIS + 600_000);
+        assertThat(heldBack().attempts().deliveries()).isEqualTo(rejections + 1);
 
-        redeliverAll();
         reject(HELD_BACK);
-        assertThat(note().isExhausted()).isTrue();
+        assertThat(heldBack().state()).isEqualTo(FailedStream.State.EXHAUSTED);
     }
 
-    private void redeliverAll() {
-        group =
-                group.redelivering(_ -> true, /* skips= */ false)
-                        .handedOver(MEMBER.id(), Map.of(0, 0L));
-    }
-
-    private RejectionNote note() {
-        return Objects.requireNonNull(options.noteOf(0, group.waiting().getLast()));
+    private FailedStream heldBack() {
+        return Objects.requireNonNull(group.partitions().getFirst().failed().find("s" + HELD_BACK));
     }
 
     private void reject(long sequence) {
@@ -57,10 +53,19 @@ final class RejectionApplierTest {
                 new RejectedEvent(
                         new Rejection(0, sequence, "down", Rejection.BACKOFF),
                         new Unacknowledged.Event(0, sequence, "s" + sequence, 0),
-                        RejectionNote.NO_REASON);
-        Group acknowledged = group.moved(MEMBER.id(), Map.of(0, sequence + 1));
-        RejectionApplier applier = new RejectionApplier(group, acknowledged, options, NOW_MILLIS);
+                        OptionalLong.empty());
+        var retry =
+                new StreamProgress(
+                        0, "s" + sequence, NOW_MILLIS, sequence + 1, 1, /* rejoins= */ false);
+        Group acknowledged =
+                group.advanced(List.of(retry)).moved(MEMBER.id(), Map.of(0, sequence + 1));
+        RejectionApplier applier =
+                new RejectionApplier(
+                        group,
+                        acknowledged,
+                        Groups.DEFAULT_BACKOFF_MILLIS,
+                        (int) HELD_BACK,
+                        NOW_MILLIS);
         group = applier.apply(List.of(event), /* restarts= */ true);
-        options = applier.options().neededBy(group);
     }
 }

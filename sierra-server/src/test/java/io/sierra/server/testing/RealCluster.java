@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
@@ -74,6 +75,37 @@ public final class RealCluster implements AutoCloseable {
             clocks.add(new ShiftedClock());
             addresses.add("127.0.0.1:" + (first + i));
         }
+    }
+
+    /** Starts a node as a process of another release, which is built in {@code home}. */
+    public Process startRelease(int index, Path home, int port) throws IOException {
+        String flags =
+                "--dir node%d --node-index %1$d --node-count %d --cluster-address %s --peers %s --client-address 127.0.0.1:%d --admin-address off"
+                        .formatted(
+                                index,
+                                running.length,
+                                addresses.get(index),
+                                String.join(",", addresses),
+                                port);
+        ProcessBuilder builder = new ProcessBuilder(flags.split(" ", -1));
+        builder.command().addFirst(home.resolve("bin/sierradb").toString());
+        builder.environment()
+                .putAll(
+                        Map.of(
+                                "SIERRA_HEAP",
+                                "128m",
+                                "SIERRA_PARTITION_COUNT",
+                                "" + store.partitioning().partitionCount(),
+                                "SIERRA_BUCKET_COUNT",
+                                "" + store.partitioning().bucketCount(),
+                                "SIERRA_SEGMENT_SIZE_BYTES",
+                                "" + store.segmentSizeBytes(),
+                                "SIERRA_GROUP_MEMBER_TIMEOUT_MS",
+                                "" + memberTimeoutMillis));
+        return builder.directory(directory.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(directory.resolve(index + ".log").toFile())
+                .start();
     }
 
     public Path data(int index) {

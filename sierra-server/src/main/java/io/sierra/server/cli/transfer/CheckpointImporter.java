@@ -6,6 +6,7 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.cli.tool.CommandFailedException;
+import io.sierra.server.groups.GroupText;
 import io.sierra.server.groups.PositionStreams;
 import io.sierra.server.text.internal.ControlCharacters;
 import java.io.IOException;
@@ -64,7 +65,9 @@ final class CheckpointImporter {
     /** Keeps a checkpoint line and returns true; counts any other line and returns false. */
     boolean collect(EventFile.Location location, EventLine event) {
         if (PositionStreams.hasPositions(event.stream(), event.name())) {
-            newest.put(event.stream(), new ImportBatch.Item(location, event));
+            if (!GroupText.isFragment(event.payload())) {
+                newest.put(event.stream(), new ImportBatch.Item(location, event));
+            }
             return true;
         }
         if (event.isErased() && PositionStreams.isOne(event.stream())) {

@@ -3,6 +3,7 @@ package io.sierra.server.cli.transfer;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.server.groups.GroupText;
 import io.sierra.server.groups.PositionStreams;
 import java.io.IOException;
 import java.util.UUID;
@@ -31,6 +32,7 @@ final class ForgedSystemEventDetector {
         }
         return OwnStreams.isOfGroup(stream)
                 && PositionStreams.hasPositions(line.stream(), line.name())
+                && !GroupText.isFragment(line.payload())
                 && !isValidCheckpoint(line);
     }
 

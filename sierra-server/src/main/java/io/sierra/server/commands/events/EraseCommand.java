@@ -61,10 +61,12 @@ public final class EraseCommand implements ServerCommand {
             StreamId streamId = order.streamId();
             long positions =
                     PositionStreams.newestPositions(reader, streamId, order.key(), watermark);
-            if (first == positions && last >= positions) {
+            if (first >= positions
+                    && last >= first
+                    && first <= reader.streamVersion(streamId, order.key(), watermark)) {
                 throw Words.invalidArgument(
                         "event %d of stream %s%s: it is the latest checkpoint of a consumer group or processor, so only earlier events can be erased"
-                                .formatted(positions, streamId, PositionStreams.STAYS));
+                                .formatted(first, streamId, PositionStreams.STAYS));
             }
             EraseOrder tombstone =
                     EraseOrder.includingTrimmed(

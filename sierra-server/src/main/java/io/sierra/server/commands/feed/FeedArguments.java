@@ -194,8 +194,9 @@ final class FeedArguments {
         if (text == null) {
             throw words.unexpected("a token or an empty string after " + option);
         }
-        Matcher versioned = VERSIONED_TOKEN.matcher(new String(text, UTF_8));
-        if (versioned.matches()) {
+        String whole = new String(text, UTF_8);
+        Matcher versioned = VERSIONED_TOKEN.matcher(whole);
+        if (whole.contains(".") && versioned.matches()) {
             text = versioned.group(1).getBytes(UTF_8);
             tokenFilterVersion = Long.parseLong(versioned.group(2));
         }

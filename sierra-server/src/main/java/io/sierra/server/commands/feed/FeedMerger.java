@@ -44,6 +44,10 @@ final class FeedMerger {
     private final FeedEventEncoder encoder;
     private final PriorityQueue<PartitionCursor> heads = new PriorityQueue<>(BY_TIME);
     private long bytes;
+
+    /** The limit after the first transaction. */
+    private PageLimit laterLimit;
+
     private int skippedEvents;
     private long skippedBytes;
 
@@ -59,6 +63,7 @@ final class FeedMerger {
         this.reader = reader;
         this.filter = filter;
         this.limit = limit;
+        this.laterLimit = limit;
         this.session = session;
         this.gaps = new PageGaps(reader, session, filter.query());
     }
@@ -91,6 +96,18 @@ final class FeedMerger {
             token.hashes()[partitionId] = last.hash();
         });
         return new FeedPage(events, token, heads.isEmpty(), gaps.skipsExpired());
+    }
+
+    /** Leaves room for other events, unless that would split a transaction. */
+    void reserve(long count) {
+        if (count > 0) {
+            laterLimit = new PageLimit(limit.events() - count, limit.bytes() / 2);
+        }
+    }
+
+    /** After {@link #merge}, returns the room that the page has left. */
+    PageLimit room() {
+        return new PageLimit(limit.events() - events.size(), limit.bytes() - bytes);
     }
 
     /** After {@link #merge}, returns the cursors that can prepare the next page, or null. */
@@ -135,6 +152,7 @@ final class FeedMerger {
      */
     private boolean takeTransaction(PartitionCursor cursor) throws IOException {
         int countBefore = events.size();
+        long bytesBefore = bytes;
         EventHeader first = Objects.requireNonNull(cursor.peek()).header();
         PageGaps.Range found = null;
         boolean followsSkip = false;
@@ -142,7 +160,7 @@ final class FeedMerger {
         for (PartitionCursor.Step next = cursor.peek();
                 next != null && next.header().isInTransactionOf(first);
                 next = cursor.peek()) {
-            fits = tryAdd(cursor.partitionId(), next);
+            fits = tryAdd(cursor.partitionId(), next, countBefore == 0 ? limit : laterLimit);
             if (!fits) {
                 break;
             }
@@ -152,6 +170,7 @@ final class FeedMerger {
         }
         if (!fits && countBefore > 0) {
             events.subList(countBefore, events.size()).clear();
+            bytes = bytesBefore;
         } else {
             passed.put(cursor.partitionId(), Objects.requireNonNull(cursor.last()));
             gaps.onPassed(cursor.partitionId(), found, followsSkip);
@@ -159,7 +178,7 @@ final class FeedMerger {
         return fits;
     }
 
-    private boolean tryAdd(int partitionId, PartitionCursor.Step step) {
+    private boolean tryAdd(int partitionId, PartitionCursor.Step step, PageLimit size) {
         EventHeader event = step.header();
         if (!event.isSelected()) {
             skippedEvents++;
@@ -167,10 +186,12 @@ final class FeedMerger {
             return true;
         }
         bytes += event.sizeBytes();
-        if (!events.isEmpty() && (events.size() >= limit.events() || bytes > limit.bytes())) {
+        if (!events.isEmpty() && (events.size() >= size.events() || bytes > size.bytes())) {
             return false;
         }
-        events.add(new FeedPage.Entry(partitionId, event.sequence(), step.encoded()));
+        events.add(
+                new FeedPage.Entry(
+                        partitionId, event.sequence(), step.encoded(), /* isRetry= */ false));
         return true;
     }
 }

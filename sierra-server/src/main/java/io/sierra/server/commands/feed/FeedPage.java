@@ -15,5 +15,5 @@ import org.jspecify.annotations.Nullable;
 record FeedPage(List<Entry> events, FeedToken token, boolean isCaughtUp, boolean skipsExpired) {
     /** An event of the page; {@code encoded} is null if the event must be read again. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    record Entry(int partitionId, long sequence, byte @Nullable [] encoded) {}
+    record Entry(int partitionId, long sequence, byte @Nullable [] encoded, boolean isRetry) {}
 }

@@ -102,7 +102,14 @@ final class FeedPageEncoder {
         }
     }
 
-    private final Map<Integer, Section> sections = new HashMap<>();
+    /** A retry has its own section, because its event can be far from the partition's others. */
+    private record SectionKey(int partitionId, long retry) {
+        static SectionKey of(FeedPage.Entry event) {
+            return new SectionKey(event.partitionId(), event.isRetry() ? event.sequence() : -1);
+        }
+    }
+
+    private final Map<SectionKey, Section> sections = new HashMap<>();
     private int count;
     private boolean skipsExpired;
 
@@ -156,15 +163,16 @@ final class FeedPageEncoder {
                 eventBytes += event.encoded().length;
                 count++;
             } else {
-                sections.computeIfAbsent(event.partitionId(), _ -> new Section())
+                sections.computeIfAbsent(SectionKey.of(event), _ -> new Section())
                         .sequences
                         .addLong(event.sequence());
             }
         }
         int capacity =
                 EventHeader.FIXED_BYTES + token.length() + page.events().size() + (int) eventBytes;
-        for (Map.Entry<Integer, Section> section : sections.entrySet()) {
-            section.getValue().read(section.getKey(), ends[section.getKey()]);
+        for (Map.Entry<SectionKey, Section> section : sections.entrySet()) {
+            int id = section.getKey().partitionId();
+            section.getValue().read(id, ends[id]);
             capacity += section.getValue().encoded.bytes().readableBytes();
             eventBytes += section.getValue().encoded.lengthBytes();
         }
@@ -216,7 +224,8 @@ final class FeedPageEncoder {
             }
             if (event.encoded() != null) {
                 out.writeBytes(event.encoded());
-            } else if (!Objects.requireNonNull(sections.get(event.partitionId())).moveNext(reply)) {
+            } else if (!Objects.requireNonNull(sections.get(SectionKey.of(event)))
+                    .moveNext(reply)) {
                 out.writerIndex(start);
                 continue;
             }

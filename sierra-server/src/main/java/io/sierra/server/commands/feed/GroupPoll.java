@@ -9,11 +9,14 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.feed.PollingMember.Poller;
 import io.sierra.server.commands.internal.GroupRequests;
+import io.sierra.server.commands.internal.RetryOffer;
+import io.sierra.server.commands.internal.RetryReader;
 import io.sierra.server.commands.internal.TrackedMember;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.groups.Unacknowledged;
+import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.internal.PollerRegistry;
 import io.sierra.server.internal.PollerRegistry.MemberKey;
 import io.sierra.server.internal.PollerStatus;
@@ -25,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** An EFEED with GROUP, which reads the partitions of a {@link PollingMember}. */
@@ -35,11 +39,12 @@ final class GroupPoll extends FeedReply {
     private final PollerStatus.Origin origin;
     private final EventFilter wanted;
 
-    /** The member of this poll, and the outcome of its join. */
-    private record Claim(
-            PollingMember member,
-            Poller poller,
-            CompletableFuture<@Nullable RefusedException> join) {}
+    /** The poll, and its member once the rejections or the join are stored. */
+    private record Claim(Poller poller, CompletableFuture<PollingMember> joined) {
+        PollingMember member() {
+            return joined.join();
+        }
+    }
 
     /** Null until the first attempt. */
     private @Nullable Claim claim;
@@ -54,8 +59,8 @@ final class GroupPoll extends FeedReply {
         this.registry = client.frontEnd().metrics().pollers();
         this.origin = originOf(client.connection());
         this.wanted =
-                arguments.withErasures(
-                        TrackedMember.withoutServerState(arguments.filter()), client);
+                TrackedMember.withoutServerState(
+                        arguments.withErasures(arguments.filter(), client));
     }
 
     @Override
@@ -63,43 +68,55 @@ final class GroupPoll extends FeedReply {
         if (claim == null) {
             claim = attachOrJoin(new Poller(origin, resume));
         }
-        if (!claim.join().isDone()) {
+        if (!claim.joined().isDone()) {
             return Outcome.WAITING;
         }
-        RefusedException refusal = claim.join().join();
-        if (refusal != null) {
+        if (claim.joined().isCompletedExceptionally()
+                && claim.joined().exceptionNow() instanceof RefusedException refusal) {
             throw refusal;
         }
         return arguments.leaves() ? leave(claim, reader) : readPage(claim, reader, mayWait);
     }
 
     private Claim attachOrJoin(Poller poller) {
-        CompletableFuture<@Nullable RefusedException> join = new CompletableFuture<>();
-        if (registry.members().get(key) instanceof PollingMember known) {
-            known.requireInPage(arguments.rejections(), arguments.ack());
+        PollingMember known =
+                registry.members().get(key) instanceof PollingMember member ? member : null;
+        boolean rejects = !arguments.rejections().isEmpty();
+        RejectedPage page =
+                known != null && rejects
+                        ? known.reject(arguments.rejections(), arguments.ack())
+                        : null;
+        PollingMember same =
+                known != null
+                                && known.filter().equals(arguments.groupFilter())
+                                && known.filterOptions().equals(arguments.filterOptions())
+                        ? known
+                        : null;
+        if (same != null && !rejects && same.tryAttach(poller, arguments.ack())) {
+            return new Claim(poller, CompletableFuture.completedFuture(same));
         }
-        // Rejections need a join, which stores them together with the acknowledgement.
-        if (arguments.rejections().isEmpty()
-                && registry.members().get(key) instanceof PollingMember known
-                && known.filter().equals(arguments.groupFilter())
-                && known.filterOptions().equals(arguments.filterOptions())
-                && known.tryAttach(poller, arguments.ack())) {
-            join.complete(null);
-            return new Claim(known, poller, join);
-        }
-        PollingMember member = new PollingMember(arguments, poller, groups, registry, limit);
+        CompletableFuture<PollingMember> joined = new CompletableFuture<>();
         Thread.startVirtualThread(() -> {
             try {
-                member.join();
-                join.complete(null);
+                if (same != null
+                        && page != null
+                        && same.store(page)
+                        && same.tryAttach(poller, arguments.ack())) {
+                    joined.complete(same);
+                } else {
+                    PollingMember member =
+                            new PollingMember(arguments, poller, groups, registry, limit);
+                    member.join();
+                    joined.complete(member);
+                }
             } catch (GroupException | IOException | RuntimeException e) {
-                join.complete(GroupRequests.refusal(e));
+                joined.completeExceptionally(GroupRequests.refusal(e));
             } catch (Error e) {
-                join.completeExceptionally(e);
+                joined.completeExceptionally(e);
             }
             poller.resume().run();
         });
-        return new Claim(member, poller, join);
+        return new Claim(poller, joined);
     }
 
     private Outcome leave(Claim current, EventReader reader) throws IOException {
@@ -126,14 +143,29 @@ final class GroupPoll extends FeedReply {
             return Outcome.UNFINISHED;
         }
 
+        PageLimit size =
+                readable.stream().anyMatch(assignment::hasSuspects) ? limit.withEvents(1) : limit;
+        FeedMerger merger = mergerOf(reader, assignment, size);
+        List<Integer> merged = assignment.takesNewEvents() ? readable : List.of();
         FeedPage page;
         try {
-            page = merge(reader, assignment, readable, cut);
+            page = merge(merger, assignment, merged, cut);
         } catch (IOException e) {
-            problems.isolate(e, readable, id -> merge(reader, assignment, List.of(id), cut));
+            problems.isolate(
+                    e,
+                    merged,
+                    id -> merge(mergerOf(reader, assignment, size), assignment, List.of(id), cut));
             return Outcome.UNFINISHED;
         }
-        problems.onMerged(readable, assignment.partitionIds());
+        problems.onMerged(merged, assignment.partitionIds());
+        List<FeedPage.Entry> events = new ArrayList<>(page.events());
+        RetryReader.Batch retries =
+                addRetries(
+                        assignment,
+                        page,
+                        merger.room(),
+                        events,
+                        id -> readable.contains(id) && page.token().next()[id] <= cut[id]);
         boolean areAllReadable = readable.size() == assignment.partitionIds().size();
 
         boolean isSingle = page.events().size() == 1;
@@ -142,31 +174,33 @@ final class GroupPoll extends FeedReply {
             return Outcome.UNFINISHED;
         }
         // Expired events end the wait, because the member does not remember that it skipped them.
-        boolean skipsExpired = page.skipsExpired() || assignment.startsAfterExpired();
-        boolean replies = !mayWait || !page.events().isEmpty() || skipsExpired;
+        boolean skipsExpired =
+                page.skipsExpired() || retries.skipsExpired() || assignment.startsAfterExpired();
+        boolean replies = !mayWait || !events.isEmpty() || skipsExpired;
         if (replies) {
-            boolean isCaughtUp = page.isCaughtUp() && areAllReadable && assignment.isComplete();
+            boolean isCaughtUp =
+                    page.isCaughtUp()
+                            && !retries.hasMore()
+                            && areAllReadable
+                            && assignment.isComplete();
+            FeedPage whole = new FeedPage(events, page.token(), isCaughtUp, skipsExpired);
             GroupToken token =
                     assignment.tokenOf(
-                            page,
+                            whole,
+                            retries,
                             GroupToken.scopeOf(key, arguments.filterHash()),
                             groups.incarnation());
-            FeedPage whole = new FeedPage(page.events(), page.token(), isCaughtUp, skipsExpired);
-            encode(
-                    reader,
-                    filterOf(assignment),
-                    whole,
-                    cut,
-                    arguments.withFilterVersion(token.encode()));
+
+            encode(reader, wanted, whole, cut, arguments.withFilterVersion(token.encode()));
         }
-        if (!current.member().tryRecord(current.poller(), assignment, page, only)) {
+        if (!current.member().tryRecord(current.poller(), assignment, page, retries, only)) {
             discardPage();
             return Outcome.UNFINISHED;
         }
         if (replies) {
             return Outcome.DONE;
         }
-        if (!page.isCaughtUp()) {
+        if (!page.isCaughtUp() || assignment.isRetryTurn() || !retries.skipped().isEmpty()) {
             return Outcome.UNFINISHED;
         }
         return areAllReadable ? Outcome.WAITING : Outcome.RETRY_SOON;
@@ -179,21 +213,72 @@ final class GroupPoll extends FeedReply {
                 || problem instanceof Failure.PartitionFailed);
     }
 
-    private FeedPage merge(
-            EventReader reader, MemberAssignment assignment, List<Integer> partitionIds, long[] cut)
+    private FeedMerger mergerOf(EventReader reader, MemberAssignment assignment, PageLimit size) {
+        // Waiting for an unreachable partition would stall the member's other partitions.
+        FeedMerger merger =
+                newMerger(
+                        reader.withoutRetries(), unhandled().and(assignment::shouldDeliver), size);
+        merger.reserve(assignment.retries().shareOf(size.events()));
+        return merger;
+    }
+
+    private static FeedPage merge(
+            FeedMerger merger, MemberAssignment assignment, List<Integer> partitionIds, long[] cut)
             throws IOException {
         long[] ends = new long[cut.length];
         partitionIds.forEach(id -> ends[id] = cut[id]);
-        boolean hasSuspects = partitionIds.stream().anyMatch(assignment::hasSuspects);
-        PageLimit size = hasSuspects ? limit.withEvents(1) : limit;
-        // Retries for an unreachable partition would stall the member's other partitions.
-        return newMerger(reader.withoutRetries(), filterOf(assignment), size)
-                .merge(assignment.start(ends.length), ends, PreparedPage.NONE);
+        return merger.merge(assignment.start(ends.length), ends, PreparedPage.NONE);
     }
 
-    private EventFilter filterOf(MemberAssignment assignment) {
+    /**
+     * Adds retries after the new events. Reading up to the page's end lets a busy stream rejoin.
+     */
+    private RetryReader.Batch addRetries(
+            MemberAssignment assignment,
+            FeedPage page,
+            PageLimit room,
+            List<FeedPage.Entry> events,
+            IntPredicate isReadable)
+            throws IOException {
+        RetryOffer offer = assignment.retries();
+        if (offer.partitions().isEmpty()) {
+            return RetryReader.Batch.EMPTY;
+        }
+        FeedEventEncoder encoder = new FeedEventEncoder(arguments.fields(), version());
+        long[] leftBytes = {room.bytes()};
+        RetryReader.Sink sink =
+                (event, mustBeAlone) -> {
+                    byte[] encoded = encoder.tryEncode(event);
+                    encoder.charge(encoded == null ? 0 : encoded.length);
+                    leftBytes[0] -=
+                            EventHeader.ofSelected(event, encoder.lastEscapeBytes()).sizeBytes();
+                    boolean fits =
+                            events.isEmpty()
+                                    || (!mustBeAlone && room.events() > 0 && leftBytes[0] >= 0);
+                    return fits
+                            && events.add(
+                                    new FeedPage.Entry(
+                                            event.partitionId(),
+                                            event.partitionSequence(),
+                                            encoded,
+                                            /* isRetry= */ true));
+                };
+        boolean isIdle = events.isEmpty() && page.isCaughtUp() && !assignment.isRetryTurn();
+        return Objects.requireNonNull(claim)
+                .member()
+                .retryReader(offer, unhandled(), sink)
+                .read(
+                        Math.clamp(room.events(), 1, Integer.MAX_VALUE),
+                        isIdle ? offer.idleProbes() : offer.probes(),
+                        id ->
+                                isReadable.test(id)
+                                        ? page.token().next()[id]
+                                        : RetryReader.UNREADABLE);
+    }
+
+    private EventFilter unhandled() {
         PollingMember member = Objects.requireNonNull(claim).member();
-        return wanted.and(event -> assignment.shouldDeliver(event) && !member.isHandled(event));
+        return wanted.and(event -> !member.isHandled(event));
     }
 
     /** Returns the available partitions of the member. Fails a final attempt if there are none. */
@@ -238,7 +323,8 @@ final class GroupPoll extends FeedReply {
     @Override
     void onFinished() {
         if (claim != null) {
-            claim.member().detach(claim.poller());
+            Poller poller = claim.poller();
+            var _ = claim.joined().thenAccept(member -> member.detach(poller));
         }
     }
 }

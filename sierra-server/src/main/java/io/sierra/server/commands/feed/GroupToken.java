@@ -5,8 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.internal.EventHash;
 import io.sierra.server.groups.Group;
+import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.Receipt;
+import io.sierra.server.groups.internal.StreamProgress;
 import io.sierra.server.internal.PollerRegistry.MemberKey;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
@@ -31,15 +33,18 @@ import java.util.zip.CRC32C;
  * u128  member id
  * u64   group generation
  * u64   cursor
- * u16 0, u64 ~incarnation, u32 0
+ * u16 0, u64 ~incarnation, u31 retry share, u1 retry turn
  * for each partition of the member:
  *   u16 id, u64 ~parking digest, u32 event hash; absent if digest and hash are 0
  *   u16 id, u64 next sequence, u32 parking epoch
+ * for each failed stream with progress that may not be stored:
+ *   u16 partition id, u64 ~ticket, u32 high half of the next version
+ *   u16 partition id, u64 ~next sequence, u32 low half of the next version
  * u32   CRC32C of the preceding bytes
  * </pre>
  *
  * Release 0.4.0 omits the complemented entries, and reads them as negative checkpoints without an
- * effect.
+ * effect. Releases before 0.7.0 ignore the failed streams.
  *
  * @param scope identifies the group, the consumer and the filter; see {@link #scopeOf}
  * @param member the membership that delivered the page
@@ -52,7 +57,9 @@ record GroupToken(
         long generation,
         long cursor,
         long incarnation,
-        List<Checkpoint> checkpoints)
+        List<Checkpoint> checkpoints,
+        List<StreamCursor> streams,
+        Pace pace)
         implements NamedMember.Acknowledgement {
     private static final byte VERSION = 0x41;
     private static final int HEADER_BYTES = 1 + Integer.BYTES + 4 * Long.BYTES;
@@ -61,6 +68,41 @@ record GroupToken(
 
     /** A position, the low bits of its parking epoch, and what a late acknowledgement needs. */
     record Checkpoint(int partitionId, long next, int round, long parking, int hash) {}
+
+    /** How a successor continues the retries if the page succeeds; a share of 0 if none are due. */
+    record Pace(int share, boolean isRetryTurn) {}
+
+    /** The progress of the failed stream that has a {@linkplain FailedStream#ticketOf ticket}. */
+    record StreamCursor(int partitionId, long ticket, long next, long version) {
+        static StreamCursor of(StreamProgress progress) {
+            return new StreamCursor(
+                    progress.partitionId(),
+                    FailedStream.ticketOf(progress.stream(), progress.failedMillis()),
+                    progress.next(),
+                    progress.version());
+        }
+    }
+
+    @Override
+    public List<StreamProgress> progressIn(Group group) {
+        Map<Integer, Map<Long, StreamCursor>> byPartition = new HashMap<>();
+        streams.forEach(each ->
+                byPartition
+                        .computeIfAbsent(each.partitionId(), _ -> new HashMap<>())
+                        .put(each.ticket(), each));
+        byPartition.keySet().removeIf(id -> id >= group.partitions().size());
+        List<StreamProgress> found = new ArrayList<>();
+        byPartition.forEach((id, tickets) -> {
+            for (FailedStream stream : group.partitions().get(id).aside().failed().all()) {
+                StreamCursor known =
+                        tickets.get(FailedStream.ticketOf(stream.id(), stream.failedMillis()));
+                if (known != null) {
+                    found.add(StreamProgress.of(id, stream, known.next(), known.version()));
+                }
+            }
+        });
+        return found;
+    }
 
     static int scopeOf(MemberKey key, int filterHash) {
         byte[] text = (filterHash + "\n" + key.consumer() + "\n" + key.group()).getBytes(UTF_8);
@@ -119,17 +161,27 @@ record GroupToken(
         ByteBuffer out =
                 ByteBuffer.allocate(
                         HEADER_BYTES
-                                + CHECKPOINT_BYTES * (2 * checkpoints.size() + 1)
+                                + CHECKPOINT_BYTES * (2 * (checkpoints.size() + streams.size()) + 1)
                                 + Integer.BYTES);
         out.put(VERSION).putInt(scope);
         out.putLong(member.getMostSignificantBits()).putLong(member.getLeastSignificantBits());
         out.putLong(generation).putLong(cursor);
-        out.putChar((char) 0).putLong(~incarnation).putInt(0);
+        out.putChar((char) 0)
+                .putLong(~incarnation)
+                .putInt(pace.share() << 1 | (pace.isRetryTurn() ? 1 : 0));
         for (Checkpoint each : checkpoints) {
             if (each.parking() != 0 || each.hash() != EventHash.UNKNOWN) {
                 out.putChar((char) each.partitionId()).putLong(~each.parking()).putInt(each.hash());
             }
             out.putChar((char) each.partitionId()).putLong(each.next()).putInt(each.round());
+        }
+        for (StreamCursor each : streams) {
+            out.putChar((char) each.partitionId())
+                    .putLong(~each.ticket())
+                    .putInt((int) (each.version() >> Integer.SIZE));
+            out.putChar((char) each.partitionId())
+                    .putLong(~each.next())
+                    .putInt((int) each.version());
         }
         out.putInt(checksumOf(out.array(), out.position()));
         return Base64.getUrlEncoder()
@@ -161,7 +213,9 @@ record GroupToken(
         long generation = in.getLong();
         long cursor = in.getLong();
         List<Checkpoint> checkpoints = new ArrayList<>();
+        List<StreamCursor> streams = new ArrayList<>();
         long incarnation = 0;
+        int pace = 0;
         long parking = 0;
         int hash = EventHash.UNKNOWN;
         while (in.position() < length) {
@@ -174,12 +228,29 @@ record GroupToken(
                 hash = EventHash.UNKNOWN;
             } else if (in.position() == HEADER_BYTES + CHECKPOINT_BYTES) {
                 incarnation = ~value;
+                pace = detail;
+            } else if (in.position() < length && in.getLong(in.position() + Character.BYTES) < 0) {
+                streams.add(
+                        new StreamCursor(
+                                in.getChar(),
+                                ~value,
+                                ~in.getLong(),
+                                (long) detail << Integer.SIZE
+                                        | Integer.toUnsignedLong(in.getInt())));
             } else {
                 parking = ~value;
                 hash = detail;
             }
         }
-        return new GroupToken(scope, member, generation, cursor, incarnation, checkpoints);
+        return new GroupToken(
+                scope,
+                member,
+                generation,
+                cursor,
+                incarnation,
+                checkpoints,
+                streams,
+                new Pace(pace >>> 1, (pace & 1) != 0));
     }
 
     private static int checksumOf(byte[] bytes, int length) {

@@ -3,6 +3,9 @@ package io.sierra.server.commands.feed;
 import io.sierra.protocol.internal.FeedToken;
 import io.sierra.server.commands.internal.InFlightTracker.Snapshot;
 import io.sierra.server.commands.internal.RedeliveryFilter;
+import io.sierra.server.commands.internal.RetryOffer;
+import io.sierra.server.commands.internal.RetryReader;
+import io.sierra.server.groups.internal.RetriedEvent;
 import io.sierra.storage.read.EventView;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,17 +19,28 @@ import java.util.UUID;
  * @param cursor the number of events that the member has delivered
  * @param isBalanced false while partitions are moving between members
  * @param startsAfterExpired true if the page must report expired events before its start
+ * @param isRetryTurn true if the page has only retries, because the last page had no room for one
  */
 record MemberAssignment(
-        UUID member, Snapshot state, long cursor, boolean isBalanced, boolean startsAfterExpired) {
+        UUID member,
+        Snapshot state,
+        long cursor,
+        boolean isBalanced,
+        boolean startsAfterExpired,
+        RetryOffer retries,
+        boolean isRetryTurn) {
     /** Returns the ids of the partitions to read, which exclude the revoked partitions. */
     Set<Integer> partitionIds() {
         return state.isPaused() ? Set.of() : state.reading().keySet();
     }
 
+    boolean takesNewEvents() {
+        return !state.isFull() && !isRetryTurn;
+    }
+
     /** Returns true unless the member is paused, or is about to gain or lose partitions. */
     boolean isComplete() {
-        return isBalanced && partitionIds().size() == state.positions().size();
+        return isBalanced && takesNewEvents() && partitionIds().size() == state.positions().size();
     }
 
     /** Returns the acknowledged positions; 0 for the partitions of other members. */
@@ -42,7 +56,7 @@ record MemberAssignment(
                 < filterOf(partitionId).suspectsEnd();
     }
 
-    /** Returns false for an event that is parked, or that a reread has already delivered. */
+    /** Returns false for an event of a failed stream. */
     boolean shouldDeliver(EventView event) {
         return filterOf(event.partitionId()).shouldDeliver(event);
     }
@@ -52,7 +66,23 @@ record MemberAssignment(
     }
 
     /** Returns the token that acknowledges a page. */
-    GroupToken tokenOf(FeedPage page, int scope, long incarnation) {
+    GroupToken tokenOf(FeedPage page, RetryReader.Batch batch, int scope, long incarnation) {
+        List<GroupToken.StreamCursor> streams = new ArrayList<>();
+        state.unstored()
+                .forEach(each ->
+                        streams.add(
+                                GroupToken.StreamCursor.of(
+                                        each.endingAt(page.token().next()[each.partitionId()]))));
+        batch.skipped().forEach(each -> streams.add(GroupToken.StreamCursor.of(each)));
+        for (RetriedEvent event : batch.events()) {
+            GroupToken.StreamCursor next = GroupToken.StreamCursor.of(event.progress());
+            if (!streams.isEmpty()
+                    && streams.getLast().ticket() == next.ticket()
+                    && streams.getLast().partitionId() == next.partitionId()) {
+                streams.removeLast();
+            }
+            streams.add(next);
+        }
         List<GroupToken.Checkpoint> checkpoints = new ArrayList<>();
         state.reading()
                 .forEach((id, filter) ->
@@ -63,12 +93,19 @@ record MemberAssignment(
                                         (int) filter.round(),
                                         filter.parking(),
                                         page.token().hashes()[id])));
+        int probes = (int) batch.events().stream().filter(RetriedEvent::isProbe).count();
+        int share =
+                retries.partitions().isEmpty()
+                        ? 0
+                        : Math.max(1, Math.max(retries.probes(), 2 * probes));
         return new GroupToken(
                 scope,
                 member,
                 state.generation(),
                 cursor + page.events().size(),
                 incarnation,
-                checkpoints);
+                checkpoints,
+                streams,
+                new GroupToken.Pace(share, batch.needsRoom()));
     }
 }

@@ -5,9 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.commands.Words;
 import io.sierra.server.commands.internal.InFlightTracker;
 import io.sierra.server.commands.internal.InFlightTracker.GroupInstruction;
 import io.sierra.server.commands.internal.InFlightTracker.Snapshot;
+import io.sierra.server.commands.internal.RetryReader;
 import io.sierra.server.commands.internal.TrackedMember;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.groups.Group;
@@ -17,6 +19,7 @@ import io.sierra.server.groups.Unacknowledged;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.Receipt;
+import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.groups.internal.Rejection;
 import io.sierra.server.internal.PollerRegistry;
 import io.sierra.server.internal.PollerRegistry.MemberKey;
@@ -74,6 +77,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     private long cursor;
     private int lastPageEvents;
     private boolean hasEnded;
+    private boolean isRetryTurn;
 
     /** Set during the join, before any poll reads it, and cleared by the first page. */
     private boolean startsAfterExpired;
@@ -105,6 +109,10 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         this.inherited = arguments.ack();
         this.rejections = arguments.rejections();
         this.poller = poller;
+        if (inherited != null && inherited.pace().share() > 0) {
+            tracker.inheritRetryShare(rejections.isEmpty() ? inherited.pace().share() : 1);
+            isRetryTurn = inherited.pace().isRetryTurn();
+        }
     }
 
     // ---- Called by polls
@@ -124,7 +132,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         }
         if (ack != null && ack.cursor() == cursor) {
             boolean hasPage = tracker.snapshot().waiting() != null;
-            tracker.acknowledge(cursor - 1);
+            acknowledgeThrough(cursor - 1);
             Map<Integer, Long> positions = tracker.snapshot().positions();
             if (hasPage
                     && ack.checkpoints().stream()
@@ -137,22 +145,24 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         if (tracker.snapshot().waiting() != null) {
             return false;
         }
-        wakePoll(); // it fails, because it has lost its claim
+        wake(); // it fails, because it has lost its claim
         poller = next;
         isPolling = true;
         return true;
     }
 
-    /** Throws if the token acknowledges this member's page, and the page lacks a rejected event. */
-    synchronized void requireInPage(List<Rejection> rejected, @Nullable GroupToken ack) {
-        if (!rejected.isEmpty()
-                && ack != null
-                && ack.member().equals(id)
-                && ack.cursor() == cursor) {
-            Rejection unsent = tracker.findUnsent(rejected);
-            if (unsent != null) {
-                throw new RefusedException(new Failure.InvalidArgument(unsent.notInPage()));
-            }
+    /**
+     * Returns the rejections to {@link #store}, or null unless the token is for the page in flight.
+     *
+     * @throws RefusedException if that page lacks a rejected event
+     */
+    synchronized @Nullable RejectedPage reject(List<Rejection> rejected, @Nullable GroupToken ack) {
+        try {
+            return ack != null && ack.member().equals(id) && ack.cursor() == cursor
+                    ? tracker.reject(rejected)
+                    : null;
+        } catch (IllegalArgumentException e) {
+            throw Words.invalidArgument(String.valueOf(e.getMessage()));
         }
     }
 
@@ -163,11 +173,19 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
      */
     synchronized MemberAssignment assignment(Poller caller) {
         requireAttached(caller);
-        return new MemberAssignment(id, tracker.snapshot(), cursor, isBalanced, startsAfterExpired);
+        return new MemberAssignment(
+                id,
+                tracker.snapshot(),
+                cursor,
+                isBalanced,
+                startsAfterExpired,
+                tracker.retryOffer(),
+                isRetryTurn);
     }
 
     /**
-     * Records a page as sent. Returns false if the assignment has changed since the page was read.
+     * Records new events and retries as sent. Returns false if the assignment has changed since the
+     * page was read.
      *
      * @param only the page's event if it has exactly one; otherwise null
      * @throws RefusedException if the poll has lost its claim
@@ -176,20 +194,20 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
             Poller caller,
             MemberAssignment read,
             FeedPage page,
+            RetryReader.Batch retries,
             Unacknowledged.@Nullable Event only) {
         requireAttached(caller);
-        if (tracker.snapshot().instructions() != read.state().instructions()) {
+        if (tracker.snapshot().assignment() != read.state().assignment()) {
             return false;
         }
-        if (only != null) {
-            tracker.onSent(cursor++, only);
-        } else {
-            for (FeedPage.Entry event : page.events()) {
-                tracker.onSent(cursor++, event.partitionId(), event.sequence());
-            }
+        for (FeedPage.Entry event : page.events()) {
+            tracker.onSent(cursor++, event.partitionId(), event.sequence(), only);
         }
         read.partitionIds().forEach(each -> tracker.onRead(each, page.token().next()[each]));
-        lastPageEvents = page.events().size();
+        tracker.onRetried(cursor, retries.events(), retries.skipped());
+        cursor += retries.events().size();
+        isRetryTurn = retries.needsRoom();
+        lastPageEvents = page.events().size() + retries.events().size();
         startsAfterExpired = false;
         return true;
     }
@@ -218,7 +236,8 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         leave();
     }
 
-    private void wakePoll() {
+    @Override
+    protected synchronized void wake() {
         poller.resume().run();
     }
 
@@ -324,7 +343,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
             }
         }
         if (tracker.apply(instruction) != null || instruction instanceof GroupInstruction.Pause) {
-            wakePoll();
+            wake();
         }
     }
 
@@ -362,7 +381,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     public synchronized void exclude() {
         hasEnded = true;
         registry.members().remove(key, this);
-        wakePoll();
+        wake();
     }
 
     @Override

@@ -19,10 +19,12 @@ import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
+import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.groups.internal.Rejection;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.EventVisitor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -57,9 +59,13 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
     private final ClientSubscription subscriber;
 
     private final Subscription subscription;
+    private final RetrySender retries;
 
     /** True if any partition has a redelivery filter. Confined to the subscription thread. */
     private boolean hasRedeliveryFilters;
+
+    /** True if the group delivers only retries. Confined to the subscription thread. */
+    private boolean isGroupFull;
 
     /** Set if a rejection was not stored. A pipelined EACK must not pass the rejected event. */
     @Published private volatile boolean ignoresAcknowledgements;
@@ -85,6 +91,8 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
                 EventMatcher.withoutPending(
                         command, withoutServerState(EventMatcher.of(command.options())));
         EventFilter wanted = selected.and(event -> !isHandled(event));
+        this.retries =
+                new RetrySender(this, tracker, groups.node().reader(), wanted, command.window());
         EventFilter delivered =
                 event ->
                         hasRedeliveryFilters
@@ -128,7 +136,7 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
     @Override
     public void acknowledge(long cursor) {
         if (!ignoresAcknowledgements) {
-            tracker.acknowledge(cursor);
+            acknowledgeThrough(cursor);
             subscription.acknowledge(cursor);
         }
     }
@@ -138,20 +146,15 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
      * at which the client must skip the events of that stream. Blocks.
      */
     long reject(long cursor, Rejection rejection) throws GroupException, IOException {
-        InFlightTracker.SentEvent event;
+        RejectedPage page;
         try {
-            event = tracker.acknowledgeBefore(cursor);
+            page = tracker.reject(cursor, rejection);
         } catch (IllegalArgumentException e) {
             throw Words.invalidArgument(String.valueOf(e.getMessage()));
         }
         try {
-            if (event != null) {
-                groups.reject(
-                        groupName(),
-                        this,
-                        rejection.at(event.partitionId(), event.sequence()),
-                        event.generation(),
-                        event.round());
+            if (page != null) {
+                var _ = store(page); // an outdated event is delivered again anyway
             }
         } catch (GroupException | IOException | RuntimeException e) {
             ignoresAcknowledgements = true;
@@ -197,6 +200,11 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
     @Override
     public String name() {
         return clientName;
+    }
+
+    @Override
+    protected void wake() {
+        subscription.resume();
     }
 
     @Override
@@ -254,9 +262,12 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
     private void applyInstruction(GroupInstruction instruction) {
         if (instruction instanceof GroupInstruction.Assign assign) {
             hasRedeliveryFilters = !assign.redelivery().isEmpty();
+        } else if (instruction instanceof GroupInstruction.Limit(boolean isFull)) {
+            isGroupFull = isFull;
         }
         AssignmentChange change = tracker.apply(instruction);
         if (change != null) {
+            retries.cancel();
             subscriber.onAssigned(new AssignedPositions(change.starts()));
             subscription.acknowledge(change.acknowledgedEnd() - 1);
             subscription.changePartitions(change.starts());
@@ -272,7 +283,13 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
 
         @Override
         public boolean hasRoomInWindow() {
-            return !hasRedeliveryFilters || tracker.hasRoom();
+            return !isGroupFull && retries.isIdle() && (!hasRedeliveryFilters || tracker.hasRoom());
+        }
+
+        @Override
+        public boolean redeliver(boolean hasBacklog, EventVisitor delivery) throws IOException {
+            return (hasRedeliveryFilters || !retries.isIdle())
+                    && retries.sendNext(hasBacklog && !isGroupFull, delivery);
         }
 
         /** Survives a failed partition, which would otherwise end every member in turn. */
@@ -283,7 +300,7 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
 
         @Override
         public boolean onEvent(long cursor, EventView event) {
-            tracker.onSent(cursor, event);
+            retries.onSent(cursor, event);
             return subscriber.onEvent(cursor, event);
         }
 

@@ -3,11 +3,14 @@ package io.sierra.server.commands.follow;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
+import io.sierra.server.commands.Words;
 import io.sierra.server.commands.internal.GroupRequests;
+import io.sierra.server.connection.RefusedException;
 import io.sierra.server.groups.Group;
 import io.sierra.server.groups.Group.Hang;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Timeout;
+import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.groups.internal.GroupReport;
 import io.sierra.server.resp.ReplyKey;
@@ -18,9 +21,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the reply to {@code ESUBS GROUPS}. */
+/** Writes the replies to {@code ESUBS GROUPS} and {@code ESUBS GROUP}. */
 final class GroupReplies {
     private static final ReplyKey GROUP = ReplyKey.of("group");
     private static final ReplyKey LAG = ReplyKey.of("lag");
@@ -39,23 +45,102 @@ final class GroupReplies {
     private static final ReplyKey FILTER = ReplyKey.of("filter");
     private static final ReplyKey BACKOFF = ReplyKey.of("backoff");
 
+    private static final int DEFAULT_COUNT = 100;
+    private static final int MAX_COUNT = 1_000;
+    private static final Pattern CURSOR = Pattern.compile("(\\d{1,5})/(.+)", Pattern.DOTALL);
+
     private GroupReplies() {}
 
-    /** Starts the listing, which may block, and replies when it is complete. */
-    static void answer(Client client) {
+    /** Replies with a page of one group's parked and delayed streams. */
+    static void answerPage(Words words, Client client) {
+        String name = GroupRequests.takeGroup(words);
+        String cursor = "";
+        long count = DEFAULT_COUNT;
+        while (!words.atEnd()) {
+            if (words.takeKeyword("AFTER")) {
+                cursor = words.takeText("cursor after AFTER");
+            } else if (words.takeKeyword("COUNT")) {
+                count = words.takeNumber("number after COUNT");
+            } else {
+                throw words.unexpected("the option AFTER or COUNT");
+            }
+        }
+        if (count < 1 || count > MAX_COUNT) {
+            throw Words.invalidArgument(
+                    "COUNT must be 1 to %d, but got %d".formatted(MAX_COUNT, count));
+        }
+        Predicate<String> isVisible = visibilityOf(client.access().limits());
+        if (!isVisible.test(Groups.streamOf(name).toString())) {
+            throw new RefusedException(
+                    "NOPERM this command needs permission to read the stream "
+                            + Groups.streamOf(name));
+        }
+        GroupReport.Cursor after = cursorOf(cursor);
+        int size = (int) count;
+        client.async()
+                .beginBlocking(() -> {
+                    try {
+                        GroupReport.Page page =
+                                client.commands()
+                                        .groups()
+                                        .failedStreams(name, isVisible, after, size);
+                        return () -> write(page, client.connection().reply());
+                    } catch (GroupException | IOException | RuntimeException e) {
+                        return () -> {
+                            throw GroupRequests.refusal(e);
+                        };
+                    }
+                });
+    }
+
+    private static GroupReport.Cursor cursorOf(String text) {
+        Matcher cursor = CURSOR.matcher(text);
+        if (cursor.matches()) {
+            return new GroupReport.Cursor(Integer.parseInt(cursor.group(1)), cursor.group(2));
+        }
+        if (!text.isEmpty()) {
+            throw Words.invalidArgument(
+                    "the cursor after AFTER must be the field next of an earlier reply, or empty");
+        }
+        return new GroupReport.Cursor(/* partitionId= */ 0, /* stream= */ "");
+    }
+
+    private static Predicate<String> visibilityOf(@Nullable User limits) {
+        return stream -> limits == null || limits.sees(StreamId.of(stream));
+    }
+
+    private static void write(GroupReport.Page page, RespWriter out) {
+        out.mapHeader(2);
+        out.key(SET_ASIDE);
+        out.arrayHeader(page.streams().size());
+        page.streams().forEach(event -> write(event, out));
+        out.bulk("next");
+        if (page.next() == null) {
+            out.nullValue();
+        } else {
+            out.bulk(page.next().partitionId() + "/" + page.next().stream());
+        }
+    }
+
+    /** Lists the groups, with the failures of one stream, or for null of any stream. */
+    static void answer(Client client, @Nullable String stream) {
         User limits = client.access().limits();
         ListReply reply =
                 new ListReply(client, "list the groups with ESTREAMS PREFIX $group- instead");
-        client.async().beginBlocking(() -> find(limits, client.commands().groups(), reply));
+        client.async().beginBlocking(() -> find(limits, stream, client.commands().groups(), reply));
     }
 
-    private static Runnable find(@Nullable User limits, Groups all, ListReply reply) {
+    private static Runnable find(
+            @Nullable User limits, @Nullable String stream, Groups all, ListReply reply) {
         try {
-            all.forEachWithReport((group, report) -> {
-                if (limits == null || limits.sees(Groups.streamOf(group.name()))) {
-                    reply.add(out -> write(group, report, limits, out));
-                }
-            });
+            Predicate<String> isChosen = id -> stream == null || stream.equals(id);
+            all.forEachWithReport(
+                    isChosen.and(visibilityOf(limits)),
+                    (group, report) -> {
+                        if (limits == null || limits.sees(Groups.streamOf(group.name()))) {
+                            reply.add(out -> write(group, report, out));
+                        }
+                    });
             return reply::send;
         } catch (IOException | RuntimeException e) {
             return () -> {
@@ -65,20 +150,19 @@ final class GroupReplies {
     }
 
     /** Writes one group. Fields that report problems are omitted when empty. */
-    private static void write(
-            Groups.Status status, GroupReport report, @Nullable User limits, RespWriter out) {
+    private static void write(Groups.Status status, GroupReport report, RespWriter out) {
         List<Integer> unreadable = status.group().unreadable();
         Timeout timeout = status.group().lastTimeout();
         int maxDeliveries = status.group().maxDeliveries();
-        List<GroupReport.Failed> parked = visible(report.parked(), limits);
-        List<GroupReport.Failed> pauses = visible(report.pauses(), limits);
+        List<GroupReport.Failed> parked = report.parked();
+        List<GroupReport.Failed> pauses = report.pauses();
         out.mapHeader(
                 5
                         + (pauses.isEmpty() ? 0 : 1)
                         + (unreadable.isEmpty() ? 0 : 1)
                         + (timeout == null ? 0 : 1)
                         + (maxDeliveries == 0 ? 0 : 1)
-                        + (parked.isEmpty() ? 0 : 1));
+                        + (parked.isEmpty() ? 0 : 3));
         out.key(GROUP);
         out.bulk(status.name());
         out.key(LAG);
@@ -115,16 +199,12 @@ final class GroupReplies {
         write(status.group().filter(), report, out);
         out.key(BACKOFF);
         out.integer(report.backoffMillis());
-    }
-
-    private static List<GroupReport.Failed> visible(
-            List<GroupReport.Failed> events, @Nullable User limits) {
-        return events.stream()
-                .filter(event ->
-                        limits == null
-                                || event.stream() == null
-                                || limits.sees(StreamId.of(event.stream())))
-                .toList();
+        if (!parked.isEmpty()) {
+            out.bulk("parked_streams");
+            out.integer(report.counts().parked());
+            out.bulk("delayed_streams");
+            out.integer(report.counts().delayed());
+        }
     }
 
     private static void write(Group.Filter filter, GroupReport report, RespWriter out) {

@@ -6,6 +6,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.Words;
 import io.sierra.server.commands.internal.PollReply;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.RefusedException;
@@ -24,8 +25,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code ESUBS [POSITIONS n | GROUPS | WORKERS [n [stream]]]}: lists the subscriptions and named
- * pollers of all clients, or the consumer groups, with their progress.
+ * {@code ESUBS [POSITIONS n | GROUPS [STREAM id] | GROUP name [AFTER cursor] [COUNT n] | WORKERS [n
+ * [stream]]]}: lists the subscriptions and named pollers of all clients, or the consumer groups,
+ * with their progress.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class SubscriptionsCommand extends ImmediateCommand {
@@ -63,12 +65,26 @@ public final class SubscriptionsCommand extends ImmediateCommand {
     }
 
     @Override
+    protected void answer(Words words, Client client) {
+        if (words.takeKeyword("GROUP")) {
+            GroupReplies.answerPage(words, client);
+        } else {
+            answer(words.request(), client);
+        }
+    }
+
+    @Override
     protected void answer(Arguments request, Client client) {
         User limits = client.access().limits();
         if (request.count() == 2 && request.is(1, "GROUPS")) {
-            GroupReplies.answer(client);
+            GroupReplies.answer(client, /* stream= */ null);
             return;
         }
+        if (request.count() == 4 && request.is(1, "GROUPS") && request.is(2, "STREAM")) {
+            GroupReplies.answer(client, request.text(3));
+            return;
+        }
+
         if (request.count() >= 2 && request.count() <= 4 && request.is(1, "WORKERS")) {
             StreamGroupReplies.answer(request, client);
             return;
@@ -77,7 +93,7 @@ public final class SubscriptionsCommand extends ImmediateCommand {
         if (!isPlain && !(request.count() == 3 && request.is(1, "POSITIONS"))) {
             throw new RefusedException(
                     "ERR syntax error, expected ESUBS [POSITIONS n] or ESUBS GROUPS or ESUBS"
-                            + " WORKERS [n [stream]]");
+                            + " WORKERS [n [stream]] or ESUBS GROUP name [AFTER cursor] [COUNT n]");
         }
         if (!isPlain && !request.text(2).matches("\\d{1,9}")) {
             throw new RefusedException("ERR POSITIONS must be a non-negative integer");

@@ -2,7 +2,11 @@ package io.sierra.server.commands.internal;
 
 import io.sierra.cluster.subscription.Positions;
 import io.sierra.server.groups.Unacknowledged;
+import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.groups.internal.Rejection;
+import io.sierra.server.groups.internal.RetriedEvent;
+import io.sierra.server.groups.internal.StreamProgress;
 import io.sierra.storage.read.EventView;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -14,8 +18,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.agrona.ExpandableArrayBuffer;
+import org.agrona.collections.Long2LongHashMap;
 import org.agrona.collections.LongArrayQueue;
-import org.agrona.collections.LongHashSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +75,9 @@ public final class InFlightTracker {
         /** Suspends or resumes all deliveries. */
         record Pause(boolean isPaused) implements GroupInstruction {}
 
+        /** Suspends or resumes the events of healthy streams. */
+        record Limit(boolean isFull) implements GroupInstruction {}
+
         /** Lets the client keep its unacknowledged events, even in revoked partitions. */
         record Extend(long millis) implements GroupInstruction {}
     }
@@ -95,15 +102,20 @@ public final class InFlightTracker {
      * A consistent copy of the tracker's state.
      *
      * @param instructions the number of instructions applied
+     * @param assignment changes with each instruction that invalidates a page that is being read
      * @param reading the partitions being read, by id, with their redelivery filters
      * @param positions the first unacknowledged sequence of each owned partition
      * @param givenUp the positions of the revoked partitions that may now be reassigned
      * @param moved total progress, in the units of {@link #CHECKPOINT_THRESHOLD}
      * @param waiting null if all events are acknowledged
+     * @param rounds the nonzero parking epochs, by partition id
+     * @param unstored the progress of failed streams that the group has yet to store
+     * @param retries the unacknowledged events of failed streams
      */
     public record Snapshot(
             long generation,
             long instructions,
+            long assignment,
             Map<Integer, RedeliveryFilter> reading,
             Map<Integer, Long> positions,
             Map<Integer, Long> givenUp,
@@ -111,35 +123,11 @@ public final class InFlightTracker {
             @Nullable AcknowledgementWait waiting,
             boolean isPaused,
             boolean isExtended,
-            boolean hasAcknowledged) {}
-
-    /** An unacknowledged event, with the generation and the parking epoch in which it was sent. */
-    public record SentEvent(int partitionId, long sequence, long generation, long round) {}
-
-    private static final class PartitionProgress {
-        final int id;
-
-        /** The next sequence to read. */
-        long next;
-
-        /** All sequences below this value are acknowledged. */
-        long acknowledged;
-
-        int inFlight;
-
-        RedeliveryFilter redelivery = RedeliveryFilter.PLAIN;
-
-        /** First cursor after the partition was rewound; earlier cursors cannot advance it. */
-        long firstCursor;
-
-        PartitionProgress(int id) {
-            this.id = id;
-        }
-
-        boolean hasSuspects() {
-            return acknowledged < redelivery.suspectsEnd();
-        }
-    }
+            boolean hasAcknowledged,
+            boolean isFull,
+            Map<Integer, Long> rounds,
+            List<StreamProgress> unstored,
+            List<RetriedEvent> retries) {}
 
     /** All partitions that the member has owned in this generation, by id. */
     private final Map<Integer, PartitionProgress> partitions = new HashMap<>();
@@ -163,6 +151,10 @@ public final class InFlightTracker {
 
     private long generation = NONE;
     private long instructions;
+    private long assignment;
+    private final RetryShare retryShare = new RetryShare(System.nanoTime());
+    private RetryTracker retries = new RetryTracker(retryShare);
+    private boolean isFull;
     private long nextCursor;
 
     /** The first cursor of the current generation. */
@@ -188,27 +180,77 @@ public final class InFlightTracker {
     /** Returns true if another event may be sent. Suspected poison events are sent singly. */
     public synchronized boolean hasRoom() {
         suspected.removeIf(partition -> !partition.hasSuspects());
-        return !isPaused && (suspected.isEmpty() || unacknowledged.isEmpty());
+        return !isPaused
+                && !retries.hasSuspect()
+                && (suspected.isEmpty() || unacknowledged.isEmpty());
     }
 
     /** Records a sent event, including its stream and version in case it must be parked. */
     public synchronized void onSent(long cursor, EventView event) {
-        onSent(cursor, event.partitionId(), event.partitionSequence());
+        onSent(cursor, event.partitionId(), event.partitionSequence(), /* only= */ null);
         lastStreamLengthBytes = event.streamIdLengthBytes();
         lastStream.checkLimit(lastStreamLengthBytes);
         event.copyStreamId(lastStream.byteArray(), 0);
         lastVersion = event.streamVersion();
     }
 
-    /** Like {@link #onSent(long, EventView)}, for an event that was read earlier. */
-    public synchronized void onSent(long cursor, Unacknowledged.Event event) {
-        onSent(cursor, event.partitionId(), event.sequence());
-        lastStreamLengthBytes = lastStream.putStringWithoutLengthUtf8(0, event.stream());
-        lastVersion = event.version();
+    /**
+     * Records a sent event. {@code only} describes the event if no other will be unacknowledged.
+     */
+    public synchronized void onSent(
+            long cursor, int partitionId, long sequence, Unacknowledged.@Nullable Event only) {
+        if (only != null) {
+            lastStreamLengthBytes = lastStream.putStringWithoutLengthUtf8(0, only.stream());
+            lastVersion = only.version();
+        }
+        add(cursor, partitionId, sequence).next = sequence + 1;
     }
 
-    /** Records a sent event that will not be the only unacknowledged event. */
-    public synchronized void onSent(long cursor, int partitionId, long sequence) {
+    /**
+     * Continues with the retry share of a predecessor. Call before other threads see the tracker.
+     */
+    public void inheritRetryShare(int events) {
+        retryShare.inherit(events);
+    }
+
+    /** Returns the retries that may start now. */
+    public synchronized RetryOffer retryOffer() {
+        return isPaused ? RetryOffer.NONE : retries.offer(reading.values());
+    }
+
+    /** Whether a subscriber may be sent a retry that was chosen earlier. */
+    public enum Readiness {
+        READY,
+        WAITING,
+        OBSOLETE
+    }
+
+    public synchronized Readiness readinessOf(RetriedEvent event) {
+        PartitionProgress partition = reading.get(event.partitionId());
+        FailedStream stream =
+                partition == null ? null : partition.redelivery.failed().find(event.progress());
+        if (stream == null || stream.sequence() > event.sequence()) {
+            return Readiness.OBSOLETE;
+        }
+        boolean isSingle =
+                event.isSuspect() || suspected.stream().anyMatch(PartitionProgress::hasSuspects);
+        return isPaused || (isSingle && !unacknowledged.isEmpty())
+                ? Readiness.WAITING
+                : Readiness.READY;
+    }
+
+    /** Records the retries that were sent from a cursor on, and the streams that had no events. */
+    public synchronized void onRetried(
+            long cursor, List<RetriedEvent> events, List<StreamProgress> skipped) {
+        for (int i = 0; i < events.size(); i++) {
+            var _ = add(cursor + i, events.get(i).partitionId(), events.get(i).sequence());
+            retries.onSent(cursor + i, events.get(i));
+        }
+        skipped.forEach(
+                each -> Objects.requireNonNull(reading.get(each.partitionId())).advance(each));
+    }
+
+    private PartitionProgress add(long cursor, int partitionId, long sequence) {
         assert cursor == nextCursor : "got cursor " + cursor + " instead of " + nextCursor;
         PartitionProgress partition = Objects.requireNonNull(reading.get(partitionId));
         if (unacknowledged.isEmpty()) {
@@ -216,8 +258,8 @@ public final class InFlightTracker {
         }
         unacknowledged.addLong(eventOf(partitionId, sequence));
         partition.inFlight++;
-        partition.next = sequence + 1;
         nextCursor = cursor + 1;
+        return partition;
     }
 
     /** Records how far each partition has been read, including filtered-out events. */
@@ -232,14 +274,17 @@ public final class InFlightTracker {
     private void onRead(PartitionProgress partition, long next) {
         partition.next = Math.max(partition.next, next);
         if (partition.inFlight == 0 && next > partition.acknowledged) {
-            boolean isCatchingUp = partition.acknowledged < partition.redelivery.next();
-            moved += isCatchingUp ? CHECKPOINT_THRESHOLD : next - partition.acknowledged;
+            moved += next - partition.acknowledged;
             partition.acknowledged = next;
         }
     }
 
-    /** Acknowledges all events up to and including this cursor. */
-    public synchronized void acknowledge(long cursor) {
+    /**
+     * Acknowledges all events up to and including a cursor. Returns true if a batch of retries
+     * ends.
+     */
+    public synchronized boolean acknowledge(long cursor) {
+        boolean hadRetries = !retries.isIdle();
         acknowledgedNanos = System.nanoTime();
         if (acknowledgedEnd() <= cursor) {
             beginWait();
@@ -247,23 +292,27 @@ public final class InFlightTracker {
         while (!unacknowledged.isEmpty() && acknowledgedEnd() <= cursor) {
             PartitionProgress partition = partitionOf(unacknowledged.peekLong());
             boolean isOfThisRound = acknowledgedEnd() >= partition.firstCursor;
+            RetriedEvent retry = retries.onAcknowledged(acknowledgedEnd());
             long sequence = sequenceOf(unacknowledged.pollLong());
-            if (isOfThisRound) {
+            if (isOfThisRound && retry != null) {
+                partition.advance(retry.progress());
+            } else if (isOfThisRound) {
                 partition.acknowledged = Math.max(partition.acknowledged, sequence + 1);
             }
             partition.inFlight--;
             moved += CHECKPOINT_THRESHOLD;
             onRead(partition, partition.next); // also skip any filtered-out events after it
         }
+        return hadRetries && retries.isIdle();
     }
 
     /**
-     * Acknowledges the events before a cursor, and returns the event at the cursor. Returns null if
+     * Acknowledges the events before a cursor, and rejects the event at the cursor. Returns null if
      * that event's partition has been rewound, so that an acknowledgement cannot pass the event.
      *
      * @throws IllegalArgumentException if the event is already acknowledged, or was never sent
      */
-    public synchronized @Nullable SentEvent acknowledgeBefore(long cursor) {
+    public synchronized @Nullable RejectedPage reject(long cursor, Rejection rejection) {
         if (cursor < generationCursor) {
             return null;
         }
@@ -276,18 +325,27 @@ public final class InFlightTracker {
                                             ? "is already acknowledged"
                                             : "has not been sent"));
         }
+        retries.onRejected(List.of(cursor), System.nanoTime() - waitNanos);
         acknowledge(cursor - 1);
         long event = unacknowledged.peekLong();
         PartitionProgress partition = partitionOf(event);
+        RetriedEvent retry = retries.at(cursor);
         return cursor < partition.firstCursor
                 ? null
-                : new SentEvent(
-                        partition.id, sequenceOf(event), generation, partition.redelivery.round());
+                : new RejectedPage(
+                        List.of(rejection.at(partition.id, sequenceOf(event))),
+                        generation,
+                        rounds(),
+                        Map.of(
+                                partition.id,
+                                retry == null ? sequenceOf(event) + 1 : partition.acknowledged),
+                        retry == null ? List.of() : List.of(retry));
     }
 
     /**
      * Returns the last cursor at which a client may skip the stream of a rejected event. Later
-     * cursors can be redeliveries. Call only after {@link #acknowledgeBefore} for the same cursor.
+     * cursors can be redeliveries. Call only after {@link #reject(long, Rejection)} for the same
+     * cursor.
      */
     public synchronized long lastSkippable(long cursor) {
         if (cursor < generationCursor) {
@@ -301,17 +359,37 @@ public final class InFlightTracker {
     }
 
     /**
-     * Returns a rejection whose event is not in flight; null if none, or if nothing is in flight.
+     * Rejects events of the page that is in flight. Returns null if there is no such page, or if
+     * the partition of a rejected event has been rewound.
+     *
+     * @throws IllegalArgumentException if the page lacks a rejected event
      */
-    public synchronized @Nullable Rejection findUnsent(List<Rejection> rejections) {
-        LongHashSet sent = new LongHashSet();
-        unacknowledged.forEachLong(sent::add);
-        return rejections.stream()
-                .filter(each ->
-                        !sent.isEmpty()
-                                && !sent.contains(eventOf(each.partitionId(), each.sequence())))
-                .findFirst()
-                .orElse(null);
+    public synchronized @Nullable RejectedPage reject(List<Rejection> rejections) {
+        if (unacknowledged.isEmpty()) {
+            return null;
+        }
+        Long2LongHashMap cursors = new Long2LongHashMap(NONE);
+        unacknowledged.forEachLong(event -> cursors.put(event, acknowledgedEnd() + cursors.size()));
+        List<Long> rejected = new ArrayList<>();
+        Map<Integer, Long> positions = new HashMap<>();
+        boolean isRewound = false;
+        for (Rejection each : rejections) {
+            long event = eventOf(each.partitionId(), each.sequence());
+            if (!cursors.containsKey(event)) {
+                throw new IllegalArgumentException(each.notInPage());
+            }
+            rejected.add(cursors.get(event));
+            positions.put(each.partitionId(), partitionOf(event).next);
+            isRewound |= rejected.getLast() < partitionOf(event).firstCursor;
+        }
+        retries.onRejected(rejected, System.nanoTime() - waitNanos);
+        List<RetriedEvent> retried =
+                retries.unacknowledged().stream()
+                        .filter(each -> positions.containsKey(each.partitionId()))
+                        .toList();
+        return isRewound
+                ? null
+                : new RejectedPage(rejections, generation, rounds(), positions, retried);
     }
 
     private static long eventOf(int partitionId, long sequence) {
@@ -345,6 +423,12 @@ public final class InFlightTracker {
                     case GroupInstruction.Revoke(var partitionIds) -> applyRevocation(partitionIds);
                     case GroupInstruction.Pause pause -> {
                         isPaused = pause.isPaused();
+                        assignment++;
+                        yield false;
+                    }
+                    case GroupInstruction.Limit limit -> {
+                        isFull = limit.isFull();
+                        assignment++;
                         yield false;
                     }
                     case GroupInstruction.Extend(long millis) -> {
@@ -356,6 +440,7 @@ public final class InFlightTracker {
         if (!hasChanged) {
             return null;
         }
+        assignment++;
         suspected.clear();
         reading.values().stream().filter(PartitionProgress::hasSuspects).forEach(suspected::add);
         SortedMap<Integer, Long> starts = new TreeMap<>();
@@ -369,6 +454,7 @@ public final class InFlightTracker {
         boolean hasChanged = instruction.generation() != generation;
         if (hasChanged) {
             unacknowledged.clear();
+            retries = new RetryTracker(retryShare);
             partitions.clear();
             reading.clear();
             revoked.clear();
@@ -388,17 +474,14 @@ public final class InFlightTracker {
             }
             if (!reading.containsKey(partitionId) && !revoked.containsKey(partition)) {
                 partition.firstCursor = nextCursor;
+                partition.unstored.clear();
                 partition.redelivery = redelivery;
                 partition.next = entry.getValue();
                 partition.acknowledged = entry.getValue();
                 reading.put(partitionId, partition);
                 hasChanged = true;
-            } else if (!redelivery.repeats(
-                    partition.redelivery)) { // the member has rejected an event
-                partition.redelivery = redelivery;
-                hasChanged |=
-                        entry.getValue() > partition.next; // the rest of a reread is not needed
-                onRead(partition, entry.getValue());
+            } else {
+                partition.rebase(redelivery);
             }
         }
         return hasChanged;
@@ -425,8 +508,7 @@ public final class InFlightTracker {
         return hasChanged;
     }
 
-    /** Returns, for each partition with redeliveries, the number of its current redelivery pass. */
-    public synchronized Map<Integer, Long> rounds() {
+    private Map<Integer, Long> rounds() {
         Map<Integer, Long> rounds = new HashMap<>();
         for (PartitionProgress partition : partitions.values()) {
             if (partition.redelivery.round() != 0) {
@@ -436,15 +518,20 @@ public final class InFlightTracker {
         return rounds;
     }
 
-    /** Returns the unacknowledged events, or none if the generation differs. */
+    /** Returns the unacknowledged events other than retries, or none if the generation differs. */
     public synchronized Unacknowledged unacknowledged(long ofGeneration) {
         if (ofGeneration != generation) {
             return Unacknowledged.NONE;
         }
         Map<Integer, Long> ends = new HashMap<>();
-        unacknowledged.forEachLong(
-                event -> ends.merge(partitionOf(event).id, sequenceOf(event) + 1, Math::max));
-        return new Unacknowledged(ends, unacknowledged.size() == 1 ? lastEvent() : null);
+        long cursor = acknowledgedEnd();
+        for (long event : unacknowledged) {
+            if (retries.at(cursor++) == null) {
+                ends.merge(partitionOf(event).id, sequenceOf(event) + 1, Math::max);
+            }
+        }
+        return new Unacknowledged(
+                ends, unacknowledged.size() == 1 && retries.isIdle() ? lastEvent() : null);
     }
 
     /**
@@ -467,11 +554,14 @@ public final class InFlightTracker {
         Map<Integer, Long> positions = new HashMap<>();
         Map<Integer, Long> givenUp = new HashMap<>();
         Map<Integer, RedeliveryFilter> filters = new HashMap<>();
+        List<StreamProgress> unstored = new ArrayList<>();
         reading.forEach((id, partition) -> {
+            unstored.addAll(partition.unstored.values());
             positions.put(id, partition.acknowledged);
             filters.put(id, partition.redelivery);
         });
         revoked.forEach((partition, deadline) -> {
+            unstored.addAll(partition.unstored.values());
             positions.put(partition.id, partition.acknowledged);
             if (partition.inFlight == 0 || (now - deadline >= 0 && !isExtended)) {
                 givenUp.put(partition.id, partition.acknowledged);
@@ -484,6 +574,7 @@ public final class InFlightTracker {
         return new Snapshot(
                 generation,
                 instructions,
+                assignment,
                 filters,
                 positions,
                 givenUp,
@@ -491,6 +582,10 @@ public final class InFlightTracker {
                 waiting,
                 isPaused,
                 isExtended,
-                acknowledgedEnd() > generationCursor);
+                acknowledgedEnd() > generationCursor,
+                isFull,
+                rounds(),
+                unstored,
+                retries.unacknowledged());
     }
 }

@@ -6,6 +6,7 @@ import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.cluster.subscription.Subscriptions;
 import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.command.SubscriptionOptions;
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.StreamPrefixes;
 import io.sierra.protocol.internal.SystemStreamKind;
@@ -19,16 +20,23 @@ import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.GroupMember;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.groups.Unacknowledged;
+import io.sierra.server.groups.internal.RejectedPage;
+import io.sierra.server.groups.internal.RetriedEvent;
+import io.sierra.server.groups.internal.StreamProgress;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EventNames;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.internal.EventViews;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +55,8 @@ public abstract class TrackedMember implements GroupMember {
 
     @Published private volatile Predicate<EventView> isHandled = _ -> false;
 
+    private final Map<RetryReader.Source, Long> unreadableRetries = new ConcurrentHashMap<>();
+
     // ---- State of the group thread
 
     private final UnreadablePartitionTracker unreadable;
@@ -57,6 +67,7 @@ public abstract class TrackedMember implements GroupMember {
     private GroupInstruction.@Nullable Revoke lastRevoke;
     private long sentInstructions;
     private boolean isPaused;
+    private boolean isFull;
 
     /** The value of {@link Snapshot#moved} when checkpoints were last stored. */
     private long storedProgress;
@@ -79,6 +90,9 @@ public abstract class TrackedMember implements GroupMember {
 
     /** Applies an instruction to the tracker, now or later, in the order of the calls. */
     protected abstract void deliver(GroupInstruction instruction);
+
+    /** Makes the member look for events to deliver. */
+    protected abstract void wake();
 
     /** Returns why this member's last read of a partition failed, or null. */
     protected abstract @Nullable String readProblemOf(int partitionId);
@@ -104,13 +118,37 @@ public abstract class TrackedMember implements GroupMember {
                     Reader.GROUP.omits(kind)
                             && !Reader.SUBSCRIPTION.omits(kind)
                             && (kind != SystemStreamKind.GROUP || states.contain(event));
-            return !isOmitted;
+            // Otherwise the trims that a group's retries cause would become work for its members.
+            Erasure tombstone =
+                    kind == SystemStreamKind.ERASED ? EventViews.tombstoneOf(event) : null;
+            return !isOmitted
+                    && !(tombstone != null
+                            && tombstone.expiry() instanceof Expiry.Trim
+                            && OwnStreams.isOfGroup(tombstone.streamId()));
         });
     }
 
     /** Returns true for an event that the group has already handled under another filter. */
     public final boolean isHandled(EventView event) {
         return isHandled.test(event);
+    }
+
+    /** Returns a reader for one batch of retries. */
+    public final RetryReader retryReader(
+            RetryOffer offer, EventFilter wanted, RetryReader.Sink sink) {
+        return new RetryReader(groups.node(), wanted, offer, sink, unreadableRetries);
+    }
+
+    /** Acknowledges events, and has the group store a finished batch of retries. Never blocks. */
+    protected final void acknowledgeThrough(long cursor) {
+        if (tracker.acknowledge(cursor)) {
+            groups.lookSoon(groupName);
+        }
+    }
+
+    /** See {@link Groups#reject}. Blocks. */
+    public final boolean store(RejectedPage page) throws GroupException, IOException {
+        return groups.reject(groupName, this, page);
     }
 
     public final String groupName() {
@@ -155,7 +193,7 @@ public abstract class TrackedMember implements GroupMember {
         Map<Integer, RedeliveryFilter> filters = new HashMap<>();
         for (int partitionId : partitions.keySet()) {
             Share share = shares.get(partitionId);
-            if (share.aside().round() != 0 || !share.aside().streams().isEmpty()) {
+            if (share.aside().round() != 0 || !share.aside().failed().isEmpty()) {
                 filters.put(partitionId, RedeliveryFilter.of(share));
             }
         }
@@ -215,7 +253,30 @@ public abstract class TrackedMember implements GroupMember {
 
     @Override
     public Map<Integer, Long> rounds() {
-        return tracker.rounds();
+        return tracker.snapshot().rounds();
+    }
+
+    @Override
+    public void offerRetries(boolean isNowFull) {
+        if (isFull != isNowFull) {
+            isFull = isNowFull;
+            send(new GroupInstruction.Limit(isFull));
+            wake();
+        } else if (!tracker.retryOffer().partitions().isEmpty()) {
+            wake();
+        }
+    }
+
+    @Override
+    public List<StreamProgress> streamProgress(long generation) {
+        Snapshot now = tracker.snapshot();
+        return now.generation() == generation ? now.unstored() : List.of();
+    }
+
+    @Override
+    public List<RetriedEvent> unacknowledgedRetries(long generation) {
+        Snapshot now = tracker.snapshot();
+        return now.generation() == generation ? now.retries() : List.of();
     }
 
     @Override

@@ -7,13 +7,24 @@ import org.jspecify.annotations.Nullable;
  * What an operator needs to know about a group beyond its checkpoints and members.
  *
  * @param rolledBackFrom the filter version that an older filter has replaced; 0 for none
+ * @param parked some of the parked and delayed streams
  */
 public record GroupReport(
         FilterOptions filter,
         long rolledBackFrom,
         long backoffMillis,
+        Counts counts,
         List<Failed> parked,
         List<Failed> pauses) {
+    /** The numbers of streams that wait for an operator, and for the end of a delay. */
+    public record Counts(int parked, int delayed) {}
+
+    /** A position among the failed streams, which are sorted by partition and id. */
+    public record Cursor(int partitionId, String stream) {}
+
+    /** Parked and delayed streams; {@code next} is null on the last page. */
+    public record Page(List<Failed> streams, @Nullable Cursor next) {}
+
     /** Why a stream is parked, or why a member is paused. */
     public enum Cause {
         UNACKNOWLEDGED,

@@ -66,6 +66,11 @@ public interface NamedMember extends GroupMember {
         /** Returns the positions that no reset of the group and no parking has invalidated. */
         Map<Integer, Long> positionsIn(Group group);
 
+        /** Returns what the token acknowledges in the group's failed streams. */
+        default List<StreamProgress> progressIn(Group group) {
+            return List.of();
+        }
+
         /**
          * Returns the useful receipts, or none if the log no longer has their events. May block.
          */

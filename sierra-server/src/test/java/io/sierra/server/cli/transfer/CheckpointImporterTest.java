@@ -89,6 +89,41 @@ final class CheckpointImporterTest {
     }
 
     @Test
+    void groupWithStoredChanges_isUnfinished_andItsRecordsAreNotReportedAsForged()
+            throws IOException {
+        for (String stream : List.of("a", "b", "c")) {
+            append(stream, "Placed", "");
+        }
+        RespReply page = ask("EFEED", "GROUP", "g", "w", "ACK", "", "COUNT", "1");
+        while (!page.events().isEmpty()) {
+            RespReply event = page.events().getFirst();
+            page =
+                    ask(
+                            "EFEED",
+                            "GROUP",
+                            "g",
+                            "w",
+                            "ACK",
+                            page.get("token").text(),
+                            "COUNT",
+                            "1",
+                            "REJECT",
+                            event.get("partition_id").text(),
+                            event.get("partition_sequence").text(),
+                            "bad",
+                            "PARK");
+        }
+        exportAndResetServer();
+
+        assertThat(run("import").err()).contains("unprocessed events");
+        CommandLineResult run = run("import", "--unfinished=START");
+
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        assertThat(run.err() + run.out()).doesNotContain("system streams");
+        assertThat(states("$group-g")).hasSize(1);
+    }
+
+    @Test
     void processorWhoseFilterExcludesRemainingEvents_countsAsCaughtUp() throws IOException {
         append(PROCESSOR, "ProcessorChanged", "position.9=0\nselections=r\\n* Paid\\:1");
         append(ORDER, "Placed", "");

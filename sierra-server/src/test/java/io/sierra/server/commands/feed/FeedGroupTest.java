@@ -195,7 +195,9 @@ final class FeedGroupTest {
                         token.generation(),
                         token.cursor(),
                         token.incarnation(),
-                        changed)
+                        changed,
+                        token.streams(),
+                        token.pace())
                 .encode();
     }
 
@@ -344,7 +346,8 @@ final class FeedGroupTest {
         assertThat(pages)
                 .hasToString("[[X0, Poison, X1, U1, X2], [X0], [Poison], [Poison], [X1], [X2]]");
         assertThat(client.run("EGROUP", "g", "RETRY", "ü").number()).isEqualTo(1);
-        assertThat(a.poll(client, "BLOCK", 30_000).names()).containsExactly("Poison", "U1");
+        assertThat(a.poll(client, "BLOCK", 30_000).names()).containsExactly("Poison");
+        assertThat(a.poll(client).names()).containsExactly("U1");
         assertThat(a.drain(client)).isEmpty();
     }
 

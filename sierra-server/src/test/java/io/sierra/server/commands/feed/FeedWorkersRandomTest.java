@@ -5,19 +5,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.sierra.server.commands.feed.FeedClient.Page;
 import io.sierra.server.testing.RealCluster;
+import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
+import io.sierra.storage.TestPorts;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -72,10 +78,99 @@ final class FeedWorkersRandomTest {
             for (long seed : RandomTestSeeds.from(1, 1).toArray()) {
                 new Scenario(seed).run();
             }
-        } finally {
-            for (FeedClient node : nodes) {
-                node.close();
+        }
+    }
+
+    @AfterEach
+    void disconnect() throws IOException {
+        for (FeedClient node : nodes) {
+            node.close();
+        }
+    }
+
+    @Test
+    void outage_repeatsNoEvent_delaysNoHealthyStream_andNeedsBoundedStorage(@TempDir Path directory)
+            throws Exception {
+        try (RealCluster cluster = new RealCluster(directory, NODES, 3)) {
+            cluster.startAll();
+            for (int i = 0; i < NODES; i++) {
+                nodes.add(new FeedClient(cluster.connect(i)));
             }
+            for (long seed : RandomTestSeeds.from(1, 1).toArray()) {
+                runOutage(cluster, seed);
+            }
+        }
+    }
+
+    private void runOutage(RealCluster cluster, long seed) throws Exception {
+        try (FeedClient subscriber = new FeedClient(cluster.connect(0))) {
+            OutageScenario outage = new OutageScenario(nodes, subscriber, seed);
+            outage.join();
+            outage.fail(150);
+            outage.requireBoundedStorage();
+            outage.recover();
+        }
+    }
+
+    /** The property names a directory in which release 0.6.0 is built. */
+    @Test
+    @Timeout(value = 900, threadMode = ThreadMode.SEPARATE_THREAD)
+    @EnabledIfSystemProperty(named = "sierra.previousRelease", matches = ".+")
+    void rollingUpgrade_losesNoEvent(@TempDir Path directory) throws Exception {
+        int count = 3;
+        int port = TestPorts.forNodes(count);
+        List<Process> old = new ArrayList<>();
+        try (RealCluster cluster = new RealCluster(directory, count, count)) {
+            cluster.memberTimeoutMillis = 3_000;
+            cluster.clientPort = index -> port + index;
+            for (int i = 0; i < count; i++) {
+                old.add(
+                        cluster.startRelease(
+                                i,
+                                Path.of(System.getProperty("sierra.previousRelease")),
+                                port + i));
+            }
+            for (int i = 0; i < count; i++) {
+                nodes.add(connectWhenReady(port + i));
+            }
+            OutageScenario outage = new OutageScenario(nodes, connectWhenReady(port), 0);
+            outage.allowsRepeats = true;
+            outage.join();
+            outage.fail(3);
+            for (int i = count - 1; i >= 0; i--) {
+                old.get(i).destroy();
+                old.get(i).waitFor();
+                cluster.start(i);
+                nodes.set(i, connectWhenReady(port + i)).close();
+                new Scenario(i).run();
+                outage.resubscribe(connectWhenReady(port));
+                outage.fail(i == 0 ? 150 : 6);
+            }
+            outage.requireBoundedStorage();
+            outage.recover();
+        } finally {
+            for (Process process : old) {
+                process.destroyForcibly().waitFor();
+            }
+        }
+    }
+
+    private static FeedClient connectWhenReady(int port) throws Exception {
+        while (true) {
+            try {
+                FeedClient client =
+                        new FeedClient(
+                                new RespClient(
+                                        new InetSocketAddress(
+                                                InetAddress.getLoopbackAddress(), port)));
+                if (client.call("INFO", "cluster").text().contains("cluster_state:ok")) {
+                    return client;
+                }
+                client.close();
+            } catch (IOException _) {
+                // The node does not listen yet.
+            }
+            Thread.sleep(100);
         }
     }
 
@@ -104,7 +199,7 @@ final class FeedWorkersRandomTest {
         }
 
         private RespReply call(Object... words) throws IOException {
-            RespReply reply = nodes.get(random.nextInt(NODES)).call(words);
+            RespReply reply = nodes.get(random.nextInt(nodes.size())).call(words);
             if (reply.isError()) {
                 assertThat(reply.text())
                         .as(group)

@@ -116,7 +116,8 @@ final class GroupRejectionTest {
                 .isEqualTo(HOUR);
         assertThat(a.drain(client)).isEmpty();
         assertThat(client.run("EGROUP", "g", "RETRY").number()).isEqualTo(1);
-        assertThat(next().names()).containsExactly("客0", "客1", "客2");
+        assertThat(next().names()).containsExactly("客0");
+        assertThat(a.poll(client).names()).containsExactly("客1", "客2");
         assertThat(a.drain(client)).isEmpty();
     }
 
@@ -126,7 +127,7 @@ final class GroupRejectionTest {
         append("x0", "x1");
         JsonNode event = a.poll(client).events().getFirst();
         for (int i = 0; i < 2; i++) {
-            assertThat(next(reject(event, "down", "DELAY", 0)).names()).containsExactly("x0", "x1");
+            assertThat(next(reject(event, "down", "DELAY", 0)).names()).containsExactly("x0");
         }
 
         String token = a.token;
@@ -177,7 +178,8 @@ final class GroupRejectionTest {
         assertThat(a.poll(client, rejection).events()).isEmpty();
         assertThat(listed("set_aside").getFirst().get("reason").text()).isEqualTo("bad");
         client.run("EGROUP", "g", "RETRY");
-        assertThat(next("STREAMPREFIX", "x").names()).containsExactly("x0", "x1");
+        assertThat(next("STREAMPREFIX", "x").names()).containsExactly("x0");
+        assertThat(next("STREAMPREFIX", "x").names()).containsExactly("x1");
     }
 
     @Test
@@ -206,7 +208,7 @@ final class GroupRejectionTest {
     }
 
     @Test
-    void outage_thatExceedsTheLimitOfParkedStreams_needsNoOperator() throws IOException {
+    void outageOfManyStreams_needsNoOperator() throws IOException {
         client.run("EGROUP", "g", "MAXDELIVERIES", 2, "BACKOFF", 0);
         Set<String> open = new HashSet<>(appendStreams(client, "early", 3));
         Page page = next();
@@ -233,13 +235,7 @@ final class GroupRejectionTest {
     @Test
     void pauses_nameTheirStreamCauseAndEnd() throws Exception {
         client.run("EGROUP", "g", "MAXDELIVERIES", 5, "BACKOFF", HOUR);
-        appendStreams(client, "s", SetAside.MAX_STREAMS + 1);
-        assertThat(a.poll(client, rejectAll(a.poll(client))).events()).isEmpty();
-        assertPause("s100", "parked_limit");
-
-        client.run("EGROUP", "g", "FROM", 0);
-        a.poll(client, "LEAVE");
-        awaitMembers(client);
+        appendStreams(client, "s", 2);
         next("COUNT", 1);
         a.token = "";
         a.poll(client);
@@ -372,13 +368,84 @@ final class GroupRejectionTest {
             assertThat(pushed(member, 1)).containsExactly("x2");
             client.run("EGROUP", "g", "RETRY");
             client.run("EACK", id, 4);
-            assertThat(pushed(member, 3)).containsExactly("y0", "y1", "y2");
+            assertThat(pushed(member, 1)).containsExactly("y0");
+            client.run("EACK", id, 5);
+            assertThat(pushed(member, 2)).containsExactly("y1", "y2");
 
             assertThat(client.run("EACK", id, 6, "REJECT", "later", "DELAY", 0).number())
                     .isEqualTo(7);
             client.run("EACK", id, 7);
-            assertThat(pushed(member, 2)).containsExactly("y1", "y2");
+            assertThat(pushed(member, 1)).containsExactly("y1");
+            client.run("EACK", id, 8);
+            assertThat(pushed(member, 1)).containsExactly("y2");
         }
+    }
+
+    @Test
+    void subscriberThatRejectsASkippableEvent_losesNoRetry() throws IOException {
+        append("x0", "x1");
+        try (FeedClient member = new FeedClient(server.connect())) {
+            String id = member.run("EPSUB", "*", "FROM", 0, "WITH", "GROUP", "g").text();
+            pushed(member, 2);
+            client.run("EACK", id, 0, "REJECT", "bad", "DELAY", 0);
+            assertThat(pushed(member, 1)).containsExactly("x0");
+
+            client.run("EACK", id, client.run("EACK", id, 1, "REJECT", "bad").number());
+
+            assertThat(pushed(member, 1)).containsExactly("x0");
+        }
+    }
+
+    @Test
+    void resumingStream_takesTurnsWithOtherRetries() throws IOException {
+        append("x0", "y0", "x1", "x2", "x3");
+        List<JsonNode> events = a.poll(client).events();
+        Object[] both =
+                Stream.of(
+                                reject(events.get(0), "bad", "DELAY", 0),
+                                reject(events.get(1), "bad", "DELAY", 0, "COUNT", 1))
+                        .flatMap(Stream::of)
+                        .toArray();
+        List<String> names = new ArrayList<>(a.poll(client, both).names());
+        for (int i = 0; i < 3; i++) {
+            names.addAll(next("COUNT", 1).names());
+        }
+
+        assertThat(names).containsExactly("x0", "x1", "y0", "x2");
+    }
+
+    @Test
+    void rejectionOfADeletedRetry_repeatsNoOtherEvent() throws IOException {
+        append("x0", "x1");
+        JsonNode event = a.poll(client).events().getFirst();
+        append("y0");
+        assertThat(a.poll(client, reject(event, "bad", "DELAY", 0)).names())
+                .containsExactly("y0", "x0");
+        client.run("ETRIM", "x", "KEEP", 1);
+
+        List<String> streams =
+                new ArrayList<>(a.poll(client, reject(event, "bad", "DELAY", 0)).streams());
+        streams.addAll(a.drain(client));
+
+        assertThat(streams).containsOnlyOnce("x").doesNotContain("y");
+    }
+
+    @Test
+    void lateRejection_doesNotRewindTheNextOwner() throws Exception {
+        append("x0");
+        Page late = a.poll(client);
+        a.token = "";
+        a.poll(client, "LEAVE");
+        awaitMembers(client);
+        GroupConsumer b = new GroupConsumer("b");
+        append("y0");
+        assertThat(b.drain(client)).containsExactly("x", "y");
+
+        a.token = late.token();
+        a.poll(client, reject(late.events().getFirst(), "bad", "PARK"));
+
+        assertThat(b.drain(client)).isEmpty();
+        assertThat(listed("set_aside")).isEmpty();
     }
 
     private static List<String> pushed(FeedClient member, int count) throws IOException {

@@ -24,7 +24,11 @@ final class GroupTokenTest {
                     List.of(
                             new Checkpoint(0, 5, 0, 0, -9),
                             new Checkpoint(1, 6, 0, 0, 0),
-                            new Checkpoint(65_535, 1L << 47, 2, Long.MAX_VALUE, 0)));
+                            new Checkpoint(65_535, 1L << 47, 2, Long.MAX_VALUE, 0)),
+                    List.of(
+                            new GroupToken.StreamCursor(1, 0, 0, 0),
+                            new GroupToken.StreamCursor(65_535, Long.MAX_VALUE, 9, (1L << 40) - 1)),
+                    new GroupToken.Pace(64, /* isRetryTurn= */ true));
 
     @Test
     void text_roundTrips() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.commands.internal.InFlightTracker.AssignmentChange;
 import io.sierra.server.commands.internal.InFlightTracker.GroupInstruction;
+import io.sierra.server.groups.internal.FailedStreams;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -18,8 +19,8 @@ final class InFlightTrackerTest {
     @BeforeEach
     void sendAnEventOfEachPartition() {
         assign(/* generation= */ 0, Map.of(0, 10L, 1, 20L));
-        tracker.onSent(/* cursor= */ 0, /* partitionId= */ 1, /* sequence= */ 20);
-        tracker.onSent(/* cursor= */ 1, /* partitionId= */ 0, /* sequence= */ 10);
+        tracker.onSent(/* cursor= */ 0, /* partitionId= */ 1, /* sequence= */ 20, null);
+        tracker.onSent(/* cursor= */ 1, /* partitionId= */ 0, /* sequence= */ 10, null);
     }
 
     private @Nullable AssignmentChange assign(long generation, Map<Integer, Long> starts) {
@@ -60,7 +61,7 @@ final class InFlightTrackerTest {
     private @Nullable AssignmentChange startRedeliveryOfPartition0(long start, long suspectsEnd) {
         RedeliveryFilter filter =
                 new RedeliveryFilter(
-                        /* round= */ 1, /* next= */ 10, suspectsEnd, Map.of(), /* parking= */ 0);
+                        /* round= */ 1, /* next= */ 10, suspectsEnd, FailedStreams.NONE);
         return tracker.apply(
                 new GroupInstruction.Assign(
                         new TreeMap<>(Map.of(0, start, 1, 20L)),
@@ -76,7 +77,7 @@ final class InFlightTrackerTest {
         tracker.acknowledge(1);
 
         assertThat(tracker.snapshot().positions()).isEqualTo(Map.of(0, 4L, 1, 21L));
-        assertThat(tracker.rounds()).isEqualTo(Map.of(0, 1L));
+        assertThat(tracker.snapshot().rounds()).isEqualTo(Map.of(0, 1L));
     }
 
     @Test
@@ -85,11 +86,11 @@ final class InFlightTrackerTest {
         assertThat(tracker.hasRoom()).isFalse();
         tracker.acknowledge(1);
         assertThat(tracker.hasRoom()).isTrue();
-        tracker.onSent(/* cursor= */ 2, /* partitionId= */ 0, /* sequence= */ 10);
+        tracker.onSent(/* cursor= */ 2, /* partitionId= */ 0, /* sequence= */ 10, null);
         assertThat(tracker.hasRoom()).isFalse();
 
         tracker.acknowledge(2);
-        tracker.onSent(/* cursor= */ 3, /* partitionId= */ 0, /* sequence= */ 11);
+        tracker.onSent(/* cursor= */ 3, /* partitionId= */ 0, /* sequence= */ 11, null);
 
         assertThat(tracker.hasRoom()).isTrue();
     }
@@ -97,7 +98,7 @@ final class InFlightTrackerTest {
     @Test
     void newGroupGeneration_resetsTheWindowAndIgnoresOldAcknowledgements() {
         assertThat(assign(/* generation= */ 1, Map.of(0, 0L))).isEqualTo(change(Map.of(0, 0L), 2));
-        tracker.onSent(/* cursor= */ 2, /* partitionId= */ 0, /* sequence= */ 0);
+        tracker.onSent(/* cursor= */ 2, /* partitionId= */ 0, /* sequence= */ 0, null);
 
         tracker.acknowledge(1);
 

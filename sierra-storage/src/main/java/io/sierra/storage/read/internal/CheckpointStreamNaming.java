@@ -6,13 +6,36 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Recognizes the streams that hold the checkpoints of consumer groups and client processors. */
 public final class CheckpointStreamNaming {
 
+    private static final Pattern BASE = Pattern.compile("\\{\"base\":(\\d{1,18})}");
+    private static final int MAX_BASE_BYTES = 32;
+
     private CheckpointStreamNaming() {}
+
+    /** Returns the metadata of a checkpoint that needs all events from version {@code base} on. */
+    public static byte[] dependingOn(long base) {
+        return ("{\"base\":" + base + "}").getBytes(UTF_8);
+    }
+
+    /** Returns the first version that a checkpoint needs. */
+    public static long baseOf(EventView event) {
+        Matcher base =
+                BASE.matcher(
+                        event.metadataLengthBytes() > MAX_BASE_BYTES
+                                ? ""
+                                : new String(EventViews.metadataOf(event), UTF_8));
+        return base.matches()
+                ? Math.min(Long.parseLong(base.group(1)), event.streamVersion())
+                : event.streamVersion();
+    }
 
     /** Returns true if the name is that of a consumer group's or a processor's stream. */
     public static boolean contains(String stream) {
@@ -28,7 +51,9 @@ public final class CheckpointStreamNaming {
         return contains(stream) && SystemStreamKind.ofRecord(stream, eventName) != null;
     }
 
-    /** Returns the version of a stream's newest checkpoint, or {@link Long#MAX_VALUE} if none. */
+    /**
+     * Returns the first version of a stream's newest checkpoint, or {@link Long#MAX_VALUE} if none.
+     */
     public static long lastCheckpoint(
             EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException {
@@ -53,7 +78,7 @@ public final class CheckpointStreamNaming {
                                 if (!event.isErased()
                                         && isCheckpoint(
                                                 stream, new String(event.storedName(), UTF_8))) {
-                                    version[0] = event.streamVersion();
+                                    version[0] = baseOf(event);
                                 }
                                 return version[0] == Long.MAX_VALUE;
                             });

@@ -1,0 +1,31 @@
+package io.sierra.server.commands.internal;
+
+import io.sierra.server.groups.internal.FailedStreams;
+import java.util.Map;
+
+/**
+ * The retries that a member may start now.
+ *
+ * @param partitions the partitions that have due streams, by id
+ * @param probes the most failed events to retry while new events wait
+ * @param idleProbes the most failed events to retry otherwise
+ * @param hasResuming true if a stream has overcome its failure, and is still behind its partition
+ * @param hadProbe false if the last batch had no failed event, so that such events now come first
+ */
+public record RetryOffer(
+        Map<Integer, Partition> partitions,
+        long nowMillis,
+        int probes,
+        int idleProbes,
+        boolean hasResuming,
+        boolean hadProbe) {
+    static final RetryOffer NONE = new RetryOffer(Map.of(), 0, 0, 0, false, false);
+
+    /** A partition's streams, and the sequence from which its reader has withheld no event. */
+    public record Partition(FailedStreams streams, long end) {}
+
+    /** Returns the part of a page or a window that new events must leave to the retries. */
+    public long shareOf(long events) {
+        return hasResuming ? events / 2 : Math.min(probes, events / 2);
+    }
+}

@@ -1,0 +1,130 @@
+package io.sierra.server.commands.internal;
+
+import io.sierra.server.groups.internal.FailedStream.State;
+import io.sierra.server.groups.internal.FailedStreams;
+import io.sierra.server.groups.internal.RetriedEvent;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks a member's retries, of which one batch is in flight at a time. An acknowledged retry takes
+ * effect in the member at once, and the group stores it soon afterwards. Guarded by the lock of the
+ * {@link InFlightTracker}.
+ */
+final class RetryTracker {
+    /** Further retries wait for the group, because each token repeats the unstored progress. */
+    private static final int MAX_UNSTORED_STREAMS = 1_024;
+
+    /** The unacknowledged retries, by cursor. */
+    private final Map<Long, RetriedEvent> sent = new LinkedHashMap<>();
+
+    private final Set<Long> rejectedCursors = new HashSet<>();
+    private final RetryShare share;
+    private boolean hadProbe;
+    private boolean hasSuspect;
+    private int successes;
+    private int failures;
+
+    RetryTracker(RetryShare share) {
+        this.share = share;
+    }
+
+    void onSent(long cursor, RetriedEvent event) {
+        hadProbe = event.isProbe() || (hadProbe && !sent.isEmpty());
+        sent.put(cursor, event);
+        hasSuspect = event.isSuspect();
+    }
+
+    @Nullable RetriedEvent at(long cursor) {
+        return sent.isEmpty() ? null : sent.get(cursor);
+    }
+
+    List<RetriedEvent> unacknowledged() {
+        return List.copyOf(sent.values());
+    }
+
+    boolean isIdle() {
+        return sent.isEmpty();
+    }
+
+    boolean hasSuspect() {
+        return hasSuspect && !sent.isEmpty();
+    }
+
+    /** Returns true between a rejection and its reply, which tells the client what to skip. */
+    private boolean isRejecting() {
+        return !rejectedCursors.isEmpty();
+    }
+
+    void onRejected(List<Long> cursors, long elapsedNanos) {
+        rejectedCursors.addAll(cursors);
+        share.onRejected(cursors.size(), elapsedNanos);
+    }
+
+    /** Returns the retry at a cursor; null for any other event. */
+    @Nullable RetriedEvent onAcknowledged(long cursor) {
+        boolean isRejected = isRejecting() && rejectedCursors.remove(cursor);
+        RetriedEvent event = sent.isEmpty() ? null : sent.remove(cursor);
+        if (event != null) {
+            failures += isRejected ? 1 : 0;
+            successes += event.isProbe() && !isRejected ? 1 : 0;
+            if (sent.isEmpty()) {
+                share.onBatch(successes, failures, System.nanoTime());
+                successes = 0;
+                failures = 0;
+            }
+        }
+        return event;
+    }
+
+    RetryOffer offer(Collection<PartitionProgress> reading) {
+        if (reading.stream().allMatch(each -> each.redelivery.failed().isEmpty())) {
+            share.reset();
+            return RetryOffer.NONE;
+        }
+        if (!sent.isEmpty() || isRejecting()) {
+            return RetryOffer.NONE;
+        }
+        long now = System.currentTimeMillis();
+        Map<Integer, RetryOffer.Partition> due = new HashMap<>();
+        boolean hasProbes = false;
+        boolean hasResuming = false;
+        for (PartitionProgress partition : reading) {
+            FailedStreams streams = partition.redelivery.failed();
+            boolean probes =
+                    streams.firstDue(State.DELAYED, now) != null
+                            || streams.firstDue(State.RETRYING, now) != null;
+            boolean resumes = streams.firstDue(State.RESUMING, now) != null;
+            if (probes || resumes) {
+                due.put(
+                        partition.id,
+                        new RetryOffer.Partition(
+                                streams, Math.max(partition.next, partition.redelivery.next())));
+            }
+            hasProbes |= probes;
+            hasResuming |= resumes;
+        }
+        if (reading.stream().mapToInt(each -> each.unstored.size()).sum() > MAX_UNSTORED_STREAMS) {
+            return new RetryOffer(
+                    due,
+                    now,
+                    /* probes= */ 0,
+                    /* idleProbes= */ 0,
+                    /* hasResuming= */ false,
+                    hadProbe);
+        }
+        return new RetryOffer(
+                due,
+                now,
+                hasProbes ? share.besideNewEvents(System.nanoTime()) : 0,
+                hasProbes ? share.whileIdle() : 0,
+                hasResuming,
+                hadProbe);
+    }
+}

@@ -1,0 +1,86 @@
+package io.sierra.server.groups;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.FailedStreams;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs the failed streams of one group, at a limited rate. Confined to the group's thread. */
+final class FailureLog {
+    private static final Logger LOG = LoggerFactory.getLogger(FailureLog.class);
+
+    /** The number of deliveries at which a delayed event is logged. */
+    private static final int LOGGED_DELIVERIES = 5;
+
+    private static final int LINES_PER_MINUTE = 100;
+
+    private final StreamId groupStream;
+    private long minuteEndNanos = System.nanoTime();
+    private int lines;
+    private boolean wasFull;
+
+    FailureLog(StreamId groupStream) {
+        this.groupStream = groupStream;
+    }
+
+    void onStored(Group before, Group after) {
+        for (int id = 0; id < after.partitions().size(); id++) {
+            FailedStreams streams = after.partitions().get(id).failed();
+            streams.changedSince(before.partitions().get(id).failed())
+                    .map(streams::find)
+                    .filter(Objects::nonNull)
+                    .forEach(this::onChanged);
+        }
+    }
+
+    private void onChanged(FailedStream stream) {
+        FailedStream.Attempts attempts = stream.attempts();
+        if (stream.state().isParked()) {
+            warn(
+                    "%s version %d of stream %s; this event and the later events of the stream are parked until EGROUP RETRY or SKIP"
+                            .formatted(
+                                    attempts.endsWithRejection()
+                                            ? "a member rejected"
+                                            : attempts.crashes()
+                                                    + " members ended without acknowledging",
+                                    stream.version(),
+                                    stream.id()));
+        } else if (stream.state().isWaiting() && attempts.rejections() == LOGGED_DELIVERIES) {
+            warn(
+                    "members have rejected version %d of stream %s %d times; the stream stays delayed until the event succeeds"
+                            .formatted(stream.version(), stream.id(), LOGGED_DELIVERIES));
+        }
+    }
+
+    void onExcluded(FailedStream stream) {
+        warn(
+                "the filter no longer selects the failed version %d of stream %s; the stream will continue without that event"
+                        .formatted(stream.version(), stream.id()));
+    }
+
+    void setFull(boolean isFull, Group group) {
+        if (isFull && !wasFull) {
+            warn(
+                    "the group has reached its limit with %d parked or delayed streams, and delivers only retries; fix the cause and use EGROUP RETRY or SKIP"
+                            .formatted(group.failedCount()));
+        }
+        wasFull = isFull;
+    }
+
+    private void warn(String message) {
+        if (System.nanoTime() - minuteEndNanos >= 0) {
+            minuteEndNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+            lines = 0;
+        }
+        if (++lines < LINES_PER_MINUTE) {
+            LOG.warn("{}: {}", groupStream, message);
+        } else if (lines == LINES_PER_MINUTE) {
+            LOG.warn(
+                    "{}: omitting further failures for up to a minute; see ESUBS GROUPS",
+                    groupStream);
+        }
+    }
+}

@@ -1,0 +1,81 @@
+package io.sierra.server.groups;
+
+import io.sierra.cluster.Node;
+import io.sierra.protocol.id.StreamId;
+import java.io.IOException;
+import java.lang.ref.SoftReference;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Shares the states of the groups that have failed streams, so that a request reads only the newest
+ * changes, and holds no copy of its own. Thread-safe.
+ */
+final class GroupCache {
+    private static final Map<Node, GroupCache> BY_NODE =
+            Collections.synchronizedMap(new WeakHashMap<>());
+
+    /** Longer than readers lag behind an append, and shorter than a recovery from data loss. */
+    private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private record Entry(SoftReference<StoredGroup> stored, long nanos) {}
+
+    private final Map<StreamId, Entry> states = new ConcurrentHashMap<>();
+
+    /** Keeps concurrent requests from each loading a copy of one group. */
+    private final Map<StreamId, CompletableFuture<Void>> loads = new ConcurrentHashMap<>();
+
+    interface Load {
+        void from(StoredGroup cached) throws IOException;
+    }
+
+    static GroupCache of(Node node) {
+        return BY_NODE.computeIfAbsent(node, _ -> new GroupCache());
+    }
+
+    StoredGroup get(StreamId id) {
+        Entry known = states.get(id);
+        return Objects.requireNonNullElse(
+                known == null ? null : known.stored.get(), StoredGroup.NONE);
+    }
+
+    /** Returns true if the cached state is valid even if readers do not see its record yet. */
+    boolean isRecent(StreamId id) {
+        Entry known = states.get(id);
+        return known != null && System.nanoTime() - known.nanos < RECENT_NANOS;
+    }
+
+    void put(StreamId id, StoredGroup stored) {
+
+        if (stored.form() == StoredGroup.Form.COMPLETE && stored.failedCount() == 0) {
+            states.remove(id);
+        } else {
+            states.put(id, new Entry(new SoftReference<>(stored), System.nanoTime()));
+        }
+    }
+
+    Set<StreamId> ids() {
+        return states.keySet();
+    }
+
+    /** Runs a load after the group's earlier loads. */
+    void load(StreamId id, Load load) throws IOException {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        CompletableFuture<Void> earlier = loads.put(id, done);
+        try {
+            if (earlier != null) {
+                earlier.join();
+            }
+            load.from(get(id));
+        } finally {
+            loads.remove(id, done);
+            done.complete(null);
+        }
+    }
+}

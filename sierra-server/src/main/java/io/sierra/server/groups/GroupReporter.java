@@ -1,0 +1,122 @@
+package io.sierra.server.groups;
+
+import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.FailedStream.State;
+import io.sierra.server.groups.internal.GroupReport;
+import io.sierra.server.groups.internal.GroupReport.Cause;
+import io.sierra.server.groups.internal.GroupReport.Counts;
+import io.sierra.server.groups.internal.GroupReport.Cursor;
+import io.sierra.server.groups.internal.GroupReport.Failed;
+import io.sierra.server.groups.internal.GroupReport.Page;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Describes the failures of a group to an operator.
+ *
+ * @param isVisible selects the ids of the streams that the operator may read
+ */
+record GroupReporter(Group group, FailedEventReader events, Predicate<String> isVisible) {
+    private static final int MAX_LISTED = 100;
+    private static final List<State> PARKED_FIRST =
+            List.of(State.PARKED, State.EXHAUSTED, State.DELAYED);
+
+    /**
+     * Omits deleted events from the listed streams. Only the node of a member stores that change.
+     */
+    GroupReporter withoutDeleted() {
+        Map<Integer, List<FailedStream>> deleted = listed();
+        deleted.forEach((id, streams) -> streams.removeIf(stream -> !events.isDeleted(id, stream)));
+        return new GroupReporter(group.resuming(deleted, FailedStream::retried), events, isVisible);
+    }
+
+    Counts counts() {
+        return new Counts(count(State.PARKED) + count(State.EXHAUSTED), count(State.DELAYED));
+    }
+
+    GroupReport report(GroupOptions options, boolean isFull, long nowMillis) {
+        List<Failed> parked = new ArrayList<>();
+        listed().forEach((id, streams) ->
+                streams.stream()
+                        .sorted(FailedStream.OLDEST_FIRST)
+                        .forEach(stream -> parked.add(events.describe(id, stream, group))));
+        List<Failed> pauses = new ArrayList<>();
+        Set<Group.Member> limited = new HashSet<>();
+        for (int id = 0; id < group.partitions().size(); id++) {
+            Group.Share share = group.partitions().get(id);
+            Group.Member owner = share.owner() == null ? null : group.memberOf(share.owner());
+            if (RedeliveryBackoff.pauses(
+                    share.aside(), group, options.backoffMillis(), nowMillis)) {
+                pauses.add(events.describePause(id, share, group));
+            } else if (isFull && owner != null && limited.add(owner)) {
+                pauses.add(
+                        new Failed(id, Cause.PARKED_LIMIT, 0, 0, 0, owner.name(), null, 0, null));
+            }
+        }
+        pauses.removeIf(pause -> pause.stream() != null && !isVisible.test(pause.stream()));
+        return new GroupReport(
+                options.filter(),
+                options.history().rolledBackFrom(),
+                options.backoffMillis(),
+                counts(),
+                parked,
+                pauses);
+    }
+
+    /** Returns up to {@code count} of the waiting streams after a cursor. */
+    Page page(Cursor after, int count) {
+        List<Failed> found = new ArrayList<>();
+        Cursor last = after;
+        int examined = 0;
+        for (int id = after.partitionId(); id < group.partitions().size(); id++) {
+            for (FailedStream stream :
+                    group.partitions()
+                            .get(id)
+                            .failed()
+                            .after(id == after.partitionId() ? after.stream() : "")) {
+                if (stream.state().isWaiting() && isVisible.test(stream.id())) {
+                    if (examined++ == count) {
+                        return new Page(found, last);
+                    }
+                    last = new Cursor(id, stream.id());
+                    Failed failed = events.describe(id, stream, group);
+                    if (failed.contents() != null || !events.isReadable(id)) {
+                        found.add(failed);
+                    }
+                }
+            }
+        }
+        return new Page(found, /* next= */ null);
+    }
+
+    private Map<Integer, List<FailedStream>> listed() {
+        Map<Integer, List<FailedStream>> listed = new TreeMap<>();
+        int room = MAX_LISTED;
+        for (State state : PARKED_FIRST) {
+            for (int id = 0; id < group.partitions().size(); id++) {
+                for (FailedStream stream :
+                        visible(group.partitions().get(id), state).limit(room).toList()) {
+                    listed.computeIfAbsent(id, _ -> new ArrayList<>()).add(stream);
+                    room--;
+                }
+            }
+        }
+        return listed;
+    }
+
+    private int count(State state) {
+        return group.partitions().stream()
+                .mapToInt(share -> (int) visible(share, state).count())
+                .sum();
+    }
+
+    private Stream<FailedStream> visible(Group.Share share, State state) {
+        return share.failed().in(state).stream().filter(stream -> isVisible.test(stream.id()));
+    }
+}

@@ -1,0 +1,64 @@
+package io.sierra.server.groups;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+
+/** All that a consumer group stores. */
+record GroupState(Group group, GroupOptions options) {
+    /** Returns the progress of the current filter, followed by that of the earlier filters. */
+    List<Group> filters() {
+        List<Group> filters = new ArrayList<>();
+        var _ =
+                withEach(each -> {
+                    filters.add(each);
+                    return each;
+                });
+        return filters;
+    }
+
+    /** Changes each of the {@link #filters}, in their order. */
+    GroupState withEach(UnaryOperator<Group> change) {
+        return new GroupState(
+                change.apply(group), options.with(options.history().withEach(change)));
+    }
+
+    GroupState withEachShare(UnaryOperator<Group.Share> change) {
+        return withEach(each -> each.withEach(change));
+    }
+
+    /** See {@link FailedStreams#settled}. */
+    GroupState settled() {
+        return withEachShare(share -> share.with(share.failed().settled()));
+    }
+
+    GroupState withGeneration(long generation) {
+        return new GroupState(
+                new Group(
+                        group.filter(),
+                        generation,
+                        group.members(),
+                        group.partitions(),
+                        group.lastTimeout(),
+                        group.maxDeliveries()),
+                options);
+    }
+
+    /** Returns a state that restarts all members at its checkpoints. */
+    GroupState fenced() {
+        return withGeneration(group.generation() + 1);
+    }
+
+    int failedCount() {
+        return filters().stream().mapToInt(Group::failedCount).sum();
+    }
+
+    /** Returns true if only the members and the current filter's progress can differ. */
+    boolean hasSettingsOf(GroupState other) {
+        return group.generation() == other.group.generation()
+                && group.maxDeliveries() == other.group.maxDeliveries()
+                && options.backoffMillis() == other.options.backoffMillis()
+                && options.filter().equals(other.options.filter())
+                && options.history().equals(other.options.history());
+    }
+}

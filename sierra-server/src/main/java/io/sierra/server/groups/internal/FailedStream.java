@@ -1,0 +1,175 @@
+package io.sierra.server.groups.internal;
+
+import java.util.Comparator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A stream that a consumer group has set aside after a failure. The partition's checkpoint passes
+ * the stream's events, which are delivered from this cursor instead. Each rejection creates a new
+ * instance; {@link State} lists all other transitions.
+ *
+ * @param version no unacknowledged event has a lower stream version
+ * @param sequence the partition sequence from which the stream's events are unacknowledged
+ * @param failedMillis when the stream was set aside; also tells its failures apart
+ * @param dueMillis the end of the latest delay, which orders the streams of one state
+ */
+public record FailedStream(
+        String id,
+        long version,
+        long sequence,
+        long failedMillis,
+        State state,
+        long dueMillis,
+        Attempts attempts) {
+    public static final Comparator<FailedStream> OLDEST_FIRST =
+            Comparator.comparingLong(FailedStream::failedMillis)
+                    .thenComparingLong(FailedStream::sequence);
+
+    private static final long FNV_PRIME = 0x100_0000_01b3L;
+
+    /** The states, whose names are stored. */
+    public enum State {
+        /** The failed event is retried at {@code dueMillis}. */
+        DELAYED,
+        /** The stream waits for an operator, after {@code PARK} or repeated crashes. */
+        PARKED,
+        /** Rejections have reached the delivery limit. Parked, unless an outage follows. */
+        EXHAUSTED,
+        /** The failed event is retried at once, for example after {@code EGROUP RETRY}. */
+        RETRYING,
+        /** The later events follow, until the cursor reaches the partition's checkpoint. */
+        RESUMING,
+        /** A node before release 0.7.0 rereads the partition for this stream. */
+        REREADING;
+
+        boolean leadsTo(State next) {
+            return next == this
+                    || switch (next) {
+                        case RESUMING ->
+                                true; // the event has succeeded, is skipped, or no longer exists
+                        case RETRYING ->
+                                isWaiting() || this == REREADING; // an operator, or a newer node
+                        case DELAYED ->
+                                isDeliverable() || this == EXHAUSTED; // a crash, or an outage
+                        case PARKED -> isDeliverable(); // a crash at the delivery limit
+                        case EXHAUSTED, REREADING -> false;
+                    };
+        }
+
+        public boolean isParked() {
+            return this == PARKED || this == EXHAUSTED;
+        }
+
+        /** Returns true if an operator sees the stream, and can retry or skip its event. */
+        public boolean isWaiting() {
+            return this == DELAYED || isParked();
+        }
+
+        public boolean isDeliverable() {
+            return this == DELAYED || this == RETRYING || this == RESUMING;
+        }
+    }
+
+    /**
+     * The failed deliveries of the event at the cursor.
+     *
+     * @param rejections the failed deliveries up to the last rejection
+     * @param crashes the later deliveries, each of which was a member's only unacknowledged event
+     * @param suspectsEnd events before this sequence are delivered alone
+     * @param reason null if no reason is stored
+     */
+    public record Attempts(int rejections, int crashes, long suspectsEnd, @Nullable Reason reason) {
+        public static final Attempts NONE = new Attempts(0, 0, 0, null);
+
+        public int deliveries() {
+            return rejections + crashes;
+        }
+
+        public boolean endsWithRejection() {
+            return rejections > 0 && crashes == 0;
+        }
+
+        private Attempts restartedAt(long sequence) {
+            return suspectsEnd > sequence ? new Attempts(0, 0, suspectsEnd, null) : NONE;
+        }
+    }
+
+    /** The sequence of a reason's record, and the number of earlier reasons for the same event. */
+    public record Reason(long sequence, int revision) {}
+
+    /** Returns a non-negative hash that stands for one failure of a stream in a token. */
+    public static long ticketOf(String id, long failedMillis) {
+        long hash = FNV_PRIME * ~failedMillis;
+        for (int i = 0; i < id.length(); i++) {
+            hash = Long.rotateLeft((hash ^ id.charAt(i)) * FNV_PRIME, 29);
+        }
+        return hash & Long.MAX_VALUE;
+    }
+
+    /** Ends the wait. A parked event gets its full number of deliveries again. */
+    public FailedStream retried() {
+        return to(
+                State.RETRYING,
+                /* due= */ 0,
+                state.isParked() ? attempts.restartedAt(sequence) : attempts);
+    }
+
+    public FailedStream skipped() {
+        return advancedTo(sequence + 1, version + 1);
+    }
+
+    public FailedStream delayedUntil(long millis) {
+        return to(State.DELAYED, millis, attempts);
+    }
+
+    /** Moves the cursor forward. */
+    public FailedStream advancedTo(long newSequence, long newVersion) {
+        FailedStream moved =
+                new FailedStream(
+                        id,
+                        Math.max(version, newVersion),
+                        Math.max(sequence, newSequence),
+                        failedMillis,
+                        state,
+                        dueMillis,
+                        attempts);
+        return newSequence > sequence
+                ? moved.to(State.RESUMING, /* due= */ 0, attempts.restartedAt(newSequence))
+                : moved;
+    }
+
+    /** Records that a member has ended with several events, one of which had this sequence. */
+    public FailedStream suspecting(long suspect) {
+        return to(state, dueMillis, attemptsWith(attempts.crashes, suspect));
+    }
+
+    /** Records that a member has ended with only the event at the cursor. */
+    public FailedStream crashed(int maxDeliveries, long retryMillis) {
+        Attempts more = attemptsWith(attempts.crashes + 1, sequence);
+        return more.crashes >= maxDeliveries
+                ? to(State.PARKED, /* due= */ 0, more)
+                : to(State.DELAYED, retryMillis, more);
+    }
+
+    /** Voids the acknowledgements of the events that are in flight. */
+    public FailedStream fenced() {
+        return new FailedStream(
+                id, version, sequence, failedMillis + 1, state, dueMillis, attempts);
+    }
+
+    private Attempts attemptsWith(int crashes, long suspect) {
+        return new Attempts(
+                attempts.rejections,
+                crashes,
+                Math.max(attempts.suspectsEnd, suspect + 1),
+                attempts.reason);
+    }
+
+    private FailedStream to(State next, long due, Attempts newAttempts) {
+        if (!state.leadsTo(next)) {
+            throw new IllegalStateException(
+                    "stream " + id + " cannot go from " + state + " to " + next);
+        }
+        return new FailedStream(id, version, sequence, failedMillis, next, due, newAttempts);
+    }
+}

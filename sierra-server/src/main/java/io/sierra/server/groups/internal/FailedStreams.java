@@ -1,0 +1,204 @@
+package io.sierra.server.groups.internal;
+
+import io.sierra.server.groups.internal.FailedStream.State;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.ConsPStack;
+import org.pcollections.PStack;
+import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
+
+/**
+ * The failed streams of a consumer group in one partition. Immutable. A change takes logarithmic
+ * time, and shares all other entries with the original.
+ */
+public final class FailedStreams {
+    /** The order in which the streams of one state are served. */
+    public static final Comparator<FailedStream> QUEUE_ORDER =
+            (a, b) -> {
+                int order = a.state().compareTo(b.state());
+                order = order != 0 ? order : Long.compare(a.dueMillis(), b.dueMillis());
+                order = order != 0 ? order : Long.compare(a.sequence(), b.sequence());
+                return order != 0 ? order : a.id().compareTo(b.id());
+            };
+
+    public static final FailedStreams NONE =
+            new FailedStreams(
+                    TreePMap.empty(),
+                    TreePSet.empty(QUEUE_ORDER),
+                    0,
+                    TreePMap.empty(),
+                    ConsPStack.empty());
+
+    private final TreePMap<String, FailedStream> byId;
+    private final TreePSet<FailedStream> queue;
+    private final long idHashes;
+
+    /** The entries at the last {@link #settled}, and the ids that have changed since. */
+    private final Map<String, FailedStream> base;
+
+    private final PStack<String> changed;
+
+    private FailedStreams(
+            TreePMap<String, FailedStream> byId,
+            TreePSet<FailedStream> queue,
+            long idHashes,
+            Map<String, FailedStream> base,
+            PStack<String> changed) {
+        this.byId = byId;
+        this.queue = queue;
+        this.idHashes = idHashes;
+        this.base = base;
+        this.changed = changed;
+    }
+
+    public int size() {
+        return byId.size();
+    }
+
+    public boolean isEmpty() {
+        return size() == 0;
+    }
+
+    public @Nullable FailedStream find(String id) {
+        return byId.get(id);
+    }
+
+    /** Returns the stream of a report, or null if the stream has rejoined or failed again. */
+    public @Nullable FailedStream find(StreamProgress progress) {
+        FailedStream stream = find(progress.stream());
+        return stream != null && stream.failedMillis() == progress.failedMillis() ? stream : null;
+    }
+
+    /** Returns all streams, sorted by id. */
+    public Collection<FailedStream> all() {
+        return byId.values();
+    }
+
+    public Collection<FailedStream> after(String id) {
+        return byId.tailMap(id, /* inclusive= */ false).values();
+    }
+
+    /** Returns the streams of one state, in {@link #QUEUE_ORDER}. */
+    public SortedSet<FailedStream> in(State state) {
+        return firstDue(state, Long.MAX_VALUE) == null
+                ? NONE.queue
+                : queue.subSet(bound(state, Long.MIN_VALUE), bound(state, Long.MAX_VALUE));
+    }
+
+    /** Returns the first stream of a state, or null if no such stream is due. */
+    public @Nullable FailedStream firstDue(State state, long nowMillis) {
+        return isEmpty() ? null : nextDue(bound(state, Long.MIN_VALUE), nowMillis);
+    }
+
+    /** Returns the next stream of the same state, or null if no further stream is due. */
+    public @Nullable FailedStream nextDue(FailedStream previous, long nowMillis) {
+        FailedStream next = queue.higher(previous);
+        return next != null && next.state() == previous.state() && next.dueMillis() <= nowMillis
+                ? next
+                : null;
+    }
+
+    private static FailedStream bound(State state, long dueMillis) {
+        return new FailedStream("", 0, 0, 0, state, dueMillis, FailedStream.Attempts.NONE);
+    }
+
+    /** Returns a positive digest of the ids; 0 if there are no streams. */
+    public int digest() {
+        return isEmpty() ? 0 : 1 + Math.floorMod(idHashes, Integer.MAX_VALUE);
+    }
+
+    public FailedStreams with(FailedStream stream) {
+        return with(stream.id(), find(stream.id()), stream);
+    }
+
+    public FailedStreams without(String id) {
+        return with(id, find(id), null);
+    }
+
+    /** Replaces some of these streams, and removes a stream if {@code change} returns null. */
+    public FailedStreams changing(
+            Collection<FailedStream> streams,
+            Function<FailedStream, @Nullable FailedStream> change) {
+        FailedStreams result = this;
+        for (FailedStream stream : streams) {
+            result = result.with(stream.id(), stream, change.apply(stream));
+        }
+        return result;
+    }
+
+    /**
+     * Applies a report. A stream rejoins its partition only if its cursor reaches the checkpoint.
+     */
+    public FailedStreams advanced(StreamProgress progress, long checkpoint) {
+        FailedStream known = find(progress);
+        if (known == null) {
+            return this;
+        }
+        FailedStream next = known.advancedTo(progress.next(), progress.version());
+        boolean rejoins =
+                progress.rejoins() && !next.state().isWaiting() && progress.next() >= checkpoint;
+        return with(known.id(), known, rejoins ? null : next);
+    }
+
+    private FailedStreams with(String id, @Nullable FailedStream old, @Nullable FailedStream next) {
+        if (Objects.equals(old, next)) {
+            return this;
+        }
+        TreePSet<FailedStream> others = old == null ? queue : queue.minus(old);
+        long hash =
+                old == null || next == null ? FailedStream.ticketOf(id, /* failedMillis= */ 0) : 0;
+        return next == null
+                ? new FailedStreams(byId.minus(id), others, idHashes - hash, base, changed.plus(id))
+                : new FailedStreams(
+                        byId.plus(id, next),
+                        others.plus(next),
+                        idHashes + hash,
+                        base,
+                        changed.plus(id));
+    }
+
+    /** Returns equal streams, from which {@link #changedSince} is as fast as the change itself. */
+    public FailedStreams settled() {
+        return changed.isEmpty()
+                ? this
+                : new FailedStreams(byId, queue, idHashes, byId, ConsPStack.empty());
+    }
+
+    /** Returns the ids of the streams that were added, changed or removed. */
+    @SuppressWarnings("ReferenceEquality")
+    public Stream<String> changedSince(FailedStreams earlier) {
+        if (byId == earlier.byId) {
+            return Stream.empty();
+        }
+        Stream<String> candidates =
+                base == earlier.byId
+                        ? changed.stream()
+                        : Stream.concat(byId.keySet().stream(), earlier.byId.keySet().stream());
+        return candidates.filter(id -> !Objects.equals(find(id), earlier.find(id))).distinct();
+    }
+
+    /** Returns true if no change lies between two instances. Unlike equals, takes constant time. */
+    @SuppressWarnings("ReferenceEquality")
+    public boolean isSameAs(FailedStreams other) {
+        return byId == other.byId;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof FailedStreams that
+                && (isSameAs(that)
+                        || (idHashes == that.idHashes && changedSince(that).findAny().isEmpty()));
+    }
+
+    @Override
+    public int hashCode() {
+        return digest();
+    }
+}

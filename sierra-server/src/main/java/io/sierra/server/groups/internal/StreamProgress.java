@@ -1,0 +1,41 @@
+package io.sierra.server.groups.internal;
+
+/**
+ * A member's report that the events of a {@link FailedStream} are handled before a sequence.
+ * Applying a report twice, or after a later failure of the stream, has no effect.
+ *
+ * @param rejoins true if the member's partition reader delivers the stream from {@code next} on
+ */
+public record StreamProgress(
+        int partitionId,
+        String stream,
+        long failedMillis,
+        long next,
+        long version,
+        boolean rejoins) {
+    public static StreamProgress of(int partitionId, FailedStream stream, long next, long version) {
+        return new StreamProgress(
+                partitionId,
+                stream.id(),
+                stream.failedMillis(),
+                next,
+                version,
+                /* rejoins= */ false);
+    }
+
+    public StreamProgress rejoining() {
+        return new StreamProgress(
+                partitionId, stream, failedMillis, next, version, /* rejoins= */ true);
+    }
+
+    /** Returns the report of a member that has acknowledged a position, and reads no further. */
+    public StreamProgress endingAt(long position) {
+        return new StreamProgress(
+                partitionId,
+                stream,
+                failedMillis,
+                rejoins ? Math.max(next, position) : next,
+                version,
+                /* rejoins= */ false);
+    }
+}
