@@ -559,6 +559,12 @@ public final class LocalNode implements Node {
         return failure == null ? new Failure.PartitionUnreachable(partitionId) : failure;
     }
 
+    @Internal
+    @Override
+    public Device directory() {
+        return device;
+    }
+
     @Override
     public EventReader reader() {
         return reader;

@@ -20,6 +20,7 @@ import io.sierra.storage.concurrent.DurationCounts;
 import io.sierra.storage.deadline.internal.DeadlineService;
 import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.internal.CompressionStatus;
+import io.sierra.storage.io.Device;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.time.Duration;
@@ -291,4 +292,10 @@ public interface Node extends AutoCloseable {
     /** Finishes accepted requests, makes them durable and closes the files. */
     @Override
     void close();
+
+    /** Returns the data directory; null if the node has none. */
+    @Internal
+    default @Nullable Device directory() {
+        return null;
+    }
 }

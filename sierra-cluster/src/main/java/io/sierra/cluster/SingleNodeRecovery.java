@@ -13,6 +13,7 @@ import io.sierra.storage.EventStore;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.check.PendingCut;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -149,6 +151,9 @@ public final class SingleNodeRecovery implements AutoCloseable {
 
     /** Deletes the node's cluster identity, so that it next starts independently. */
     public void leaveCluster() throws IOException {
+        Map<Integer, Long> ends = new TreeMap<>();
+        partitions().forEach(partition -> ends.put(partition.id(), partition.events()));
+        var _ = PendingCut.create(device, ends);
         if (!ClusterSize.isStored(device)) {
             ClusterSize.NONE.write(device); // lets a node other than node 0 found a cluster
         }

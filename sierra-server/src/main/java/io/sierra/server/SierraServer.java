@@ -103,6 +103,7 @@ public final class SierraServer implements AutoCloseable {
         Groups groups =
                 new Groups(node, Duration.ofMillis(options.memberTimeoutMillis()), stateBudget);
 
+        groups.start();
         Commands commands =
                 new Commands(
                         table,

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -88,6 +89,15 @@ final class PartitionRecovery {
                 plans.stream().map(RecoveryPlan::forced).filter(Objects::nonNull).toList();
         if (!request.isDryRun() && !forced.isEmpty()) {
             askAll(survivors, new RecoveryMessage.Reject(lostDisks(reports, survivors, lostNodes)));
+            Map<Integer, Long> ends = new TreeMap<>();
+            for (ForcedVoters each : forced) {
+                Response source = reports.get(survivors.indexOf(each.voters().getFirst().node()));
+                ends.put(
+                        each.partitionId(),
+                        Objects.requireNonNull(source.copies().get(each.partitionId()).log())
+                                .endSequence());
+            }
+            request.listener().beforeCut(ends);
             askAll(survivors, new RecoveryMessage.Force(forced));
         }
         return plans.stream().map(RecoveryPlan::outcome).toList();

@@ -457,6 +457,29 @@ public record Group(
         return with(members, free).assignUnowned();
     }
 
+    /** Forgets all progress and failures from the given sequences on, by partition id. */
+    Group cutAt(Map<Integer, Long> ends) {
+        List<Share> shares = new ArrayList<>(partitions);
+        ends.forEach((id, end) -> {
+            Share share = shares.get(id);
+            FailedStreams left =
+                    share.failed()
+                            .changing(
+                                    share.failed().all(),
+                                    stream -> stream.sequence() < end ? stream : null);
+            if (share.next() > end || !left.isSameAs(share.failed())) {
+                shares.set(
+                        id,
+                        new Share(
+                                Math.min(share.next(), end),
+                                share.owner(),
+                                new SetAside(share.aside().round(), 0, 0, 0, List.of())
+                                        .with(left)));
+            }
+        });
+        return withShares(shares);
+    }
+
     /** Resets all checkpoints, unparks all streams, and starts a new group generation. */
     Group setTo(long[] positions) {
         List<Share> set = new ArrayList<>(positions.length);

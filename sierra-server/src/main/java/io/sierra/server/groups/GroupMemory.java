@@ -28,7 +28,7 @@ final class GroupMemory {
     /** A failed stream with a UUID in its id, and its two tree nodes. */
     static final int STREAM_BYTES = 320;
 
-    /** Both give a group about 110,000 failed streams with the default heap. */
+    /** Both give a group over 100,000 failed streams with the default heap. */
     private static final int HEAP_BYTES_PER_STREAM = 7_000;
 
     private static final int BUDGET_BYTES_PER_STREAM = 4 * STREAM_BYTES;

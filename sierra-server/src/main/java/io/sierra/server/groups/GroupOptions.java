@@ -1,9 +1,11 @@
 package io.sierra.server.groups;
 
 import io.sierra.server.groups.internal.FilterOptions;
+import io.sierra.server.groups.internal.GroupReport;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The part of a group's stored state that older nodes drop. The history needs cluster protocol 9,
@@ -13,6 +15,7 @@ import java.util.UUID;
  * @param backoffMillis the first delay of the {@link RedeliveryBackoff}
  * @param extensions the latest request for more time, by member id
  * @param trialStartMillis when the {@link FilterTrial} started; 0 if the filter is established
+ * @param cut null if the group has seen no loss of events
  */
 record GroupOptions(
         FilterOptions filter,
@@ -20,7 +23,8 @@ record GroupOptions(
         long backoffMillis,
         Map<String, Extension> extensions,
         FilterHistory history,
-        long trialStartMillis) {
+        long trialStartMillis,
+        GroupReport.@Nullable Cut cut) {
     static final GroupOptions DEFAULT =
             new GroupOptions(
                     FilterOptions.NONE,
@@ -28,7 +32,8 @@ record GroupOptions(
                     Groups.DEFAULT_BACKOFF_MILLIS,
                     Map.of(),
                     FilterHistory.NONE,
-                    /* trialStartMillis= */ 0);
+                    /* trialStartMillis= */ 0,
+                    /* cut= */ null);
 
     /** A duration, so that clocks need not agree. The state's version identifies the request. */
     record Extension(long version, long millis) {}
@@ -40,12 +45,19 @@ record GroupOptions(
                 backoffMillis,
                 extensions,
                 history,
-                trialStartMillis);
+                trialStartMillis,
+                cut);
     }
 
     GroupOptions withBackoff(long millis, boolean isNewGroup) {
         return new GroupOptions(
-                filter, isUnstarted || isNewGroup, millis, extensions, history, trialStartMillis);
+                filter,
+                isUnstarted || isNewGroup,
+                millis,
+                extensions,
+                history,
+                trialStartMillis,
+                cut);
     }
 
     GroupOptions with(UUID member, Extension extension, Group group) {
@@ -54,16 +66,22 @@ record GroupOptions(
                 .retainAll(group.members().stream().map(each -> each.id().toString()).toList());
         more.put(member.toString(), extension);
         return new GroupOptions(
-                filter, isUnstarted, backoffMillis, more, history, trialStartMillis);
+                filter, isUnstarted, backoffMillis, more, history, trialStartMillis, cut);
     }
 
     GroupOptions with(FilterHistory newHistory) {
         return new GroupOptions(
-                filter, isUnstarted, backoffMillis, extensions, newHistory, trialStartMillis);
+                filter, isUnstarted, backoffMillis, extensions, newHistory, trialStartMillis, cut);
     }
 
     GroupOptions withTrialStart(long millis) {
-        return new GroupOptions(filter, isUnstarted, backoffMillis, extensions, history, millis);
+        return new GroupOptions(
+                filter, isUnstarted, backoffMillis, extensions, history, millis, cut);
+    }
+
+    GroupOptions withCut(GroupReport.@Nullable Cut newCut) {
+        return new GroupOptions(
+                filter, isUnstarted, backoffMillis, extensions, history, trialStartMillis, newCut);
     }
 
     boolean isOnTrial() {

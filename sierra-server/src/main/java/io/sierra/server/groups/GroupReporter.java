@@ -66,7 +66,8 @@ record GroupReporter(Group group, FailedEventReader events, Predicate<String> is
                 options.backoffMillis(),
                 counts(),
                 parked,
-                pauses);
+                pauses,
+                options.cut());
     }
 
     /** Returns up to {@code count} of the waiting streams after a cursor. */

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.internal.StreamPrefixes;
 import io.sierra.server.groups.Group.Filter;
@@ -18,6 +19,7 @@ import io.sierra.server.groups.GroupOptions.Extension;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.groups.internal.FilterOptions;
+import io.sierra.server.groups.internal.GroupReport;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -80,7 +82,7 @@ public final class GroupText {
     @Internal
     public static byte[] write(Group group, byte[] original) throws IOException {
         GroupOptions options = readOptions(original);
-        return write(group, options.with(options.history().movedTo(group)));
+        return write(group, options.withCut(null).with(options.history().movedTo(group)));
     }
 
     /**
@@ -205,6 +207,10 @@ public final class GroupText {
         if (options.isOnTrial()) {
             out.put("trial_since", options.trialStartMillis());
         }
+        if (options.cut() != null) {
+            ObjectNode rewound = out.put("cut_at", options.cut().millis()).putObject("rewound");
+            options.cut().rewound().forEach((id, next) -> rewound.put(id.toString(), next));
+        }
         FilterHistory history = options.history();
         if (history.saved() != null) {
             out.put("rolled_back_from", history.rolledBackFrom())
@@ -282,6 +288,10 @@ public final class GroupText {
             passed.add(
                     new FilterHistory.Passed(readChecked(each), each.path("erasures").asBoolean()));
         }
+        Map<Integer, Long> rewound = new TreeMap<>();
+        options.path("rewound")
+                .forEachEntry(
+                        (id, next) -> rewound.put(TextNode.valueOf(id).asInt(), next.asLong()));
         return new GroupOptions(
                 new FilterOptions(
                         options.path("filter_version").asLong(),
@@ -294,7 +304,10 @@ public final class GroupText {
                         options.path("rolled_back_from").asLong(),
                         passed,
                         options.has("replay") ? readChecked(options.get("replay")) : null),
-                options.path("trial_since").asLong());
+                options.path("trial_since").asLong(),
+                options.has("cut_at")
+                        ? new GroupReport.Cut(options.get("cut_at").asLong(), rewound)
+                        : null);
     }
 
     private static Group read(JsonNode root) throws IOException {

@@ -71,6 +71,7 @@ public final class Groups implements AutoCloseable {
     private final Duration memberTimeout;
     private final StateBudget budget;
     private final GroupCache cache;
+    private final CheckpointRewinder rewinder;
 
     /**
      * The groups with members on this node, by name. Both joining and ending a group's thread use
@@ -94,10 +95,25 @@ public final class Groups implements AutoCloseable {
     @Internal
     public Groups(Node node, Duration memberTimeout, StateBudget budget) {
         this.budget = budget;
+        this.rewinder = new CheckpointRewinder(node);
         this.cache = GroupCache.of(node);
         this.node = node;
         this.memberTimeout = memberTimeout;
         this.liveness = new MemberLivenessChecker(node);
+    }
+
+    /** Starts to rewind the consumers that have passed lost events. Call once for each node. */
+    @Internal
+    public void start() throws IOException {
+        rewinder.start();
+    }
+
+    /**
+     * Rewinds all consumers to the ends at which a recovery is about to continue some partitions.
+     */
+    @Internal
+    public void onCut(Map<Integer, Long> ends) throws IOException {
+        rewinder.onCut(ends);
     }
 
     public Node node() {
@@ -154,6 +170,7 @@ public final class Groups implements AutoCloseable {
                             "end unused subscriptions, or delete unused consumer groups"));
         }
         try {
+            rewinder.beforeJoin(streamOf(name));
             joinAndWait(name, member, start);
         } finally {
             budget.release(bytes); // the group's thread has counted the member by now
@@ -556,6 +573,7 @@ public final class Groups implements AutoCloseable {
     @Override
     public void close() {
         joined.values().forEach(LocalGroupCoordinator::closeSoon);
+        rewinder.close();
         threads.shutdown();
         try {
             if (!threads.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {

@@ -47,6 +47,11 @@ public interface CheckpointStore {
         }
     }
 
+    /** Returns true if the server has rewound the checkpoints since a reset. May wait briefly. */
+    default boolean awaitRewind(String reset) throws InterruptedException {
+        return false;
+    }
+
     /** Records a handled or parked event, which makes the next checkpoint worth storing. */
     default void onHandled(StoredEvent event) {}
 

@@ -63,6 +63,11 @@ public final class HandledEventsRegistrar {
         return store.transact(changes -> changes.note(ProjectionReset.NOTE));
     }
 
+    /** See {@link CheckpointStore#awaitRewind}. */
+    boolean awaitRewind(String reset) throws InterruptedException {
+        return store.awaitRewind(reset);
+    }
+
     /** Registers this processor's selection as unchecked if needed, and returns all selections. */
     SelectionRegistry renew() throws Exception {
         while (true) {

@@ -201,7 +201,7 @@ public final class ProcessorRunner extends SubscriptionTask {
         RuntimeException failure = null;
         try {
             do {
-                tick();
+                tickOrRewind();
                 view = view.afterTick();
             } while (!closing.await(nanosToNextTick(), TimeUnit.NANOSECONDS));
         } catch (RuntimeException | Error e) {
@@ -241,6 +241,26 @@ public final class ProcessorRunner extends SubscriptionTask {
     private static long nanosToNextTick() {
         long period = TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS);
         return period - Math.floorMod(System.nanoTime(), period);
+    }
+
+    /** Survives a divergence if the server has moved the checkpoints back to the lost events. */
+    private void tickOrRewind() throws InterruptedException {
+        try {
+            tick();
+        } catch (DivergedException e) {
+            try {
+                if (!registration.awaitRewind(latestReset)) {
+                    throw e;
+                }
+            } catch (UnavailableException unknown) {
+                return; // the next tick finds the divergence again
+            }
+            SubscriptionRunner ended = view.runner();
+            if (ended != null && ended.hasEnded()) {
+                ended.close();
+                view = view.withRunner(null);
+            }
+        }
     }
 
     private void tick() {

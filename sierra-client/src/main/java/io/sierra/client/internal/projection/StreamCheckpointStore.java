@@ -13,8 +13,10 @@ import io.sierra.client.internal.request.StreamTrimmer;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.version.ExpectedVersion;
+import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +46,11 @@ public final class StreamCheckpointStore implements CheckpointStore {
     private static final long CACHE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final int ATTEMPTS = 100;
+
+    /** The server rewinds the checkpoints soon after their partition has become available. */
+    private static final int REWIND_CHECKS = 10;
+
+    private static final long REWIND_CHECK_MILLIS = 200;
 
     /** The number of old states that are trimmed at once, about five minutes' worth under load. */
     private static final int TRIM_BATCH = 32;
@@ -173,9 +180,44 @@ public final class StreamCheckpointStore implements CheckpointStore {
         }
     }
 
+    @Override
+    public boolean awaitRewind(String reset) throws InterruptedException {
+        for (int i = 0; i < REWIND_CHECKS; i++) {
+            for (Recorded<RawEvent> last : streams.readLast(stream)) {
+                String latest = parse(last.event()).note(ProjectionReset.NOTE);
+                if (!latest.isEmpty() && !latest.equals(reset)) {
+                    return true;
+                }
+            }
+            Thread.sleep(REWIND_CHECK_MILLIS);
+        }
+        return false;
+    }
+
+    private static CheckpointProperties parse(RawEvent state) {
+        Properties parsed = new Properties();
+        try {
+            parsed.load(new StringReader(new String(state.payload(), UTF_8)));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return new CheckpointProperties(parsed);
+    }
+
+    /** Returns true if the server has rewound this state, whose version may then be lower too. */
+    private boolean isRewound(RawEvent state) {
+        String reset = parse(state).note(ProjectionReset.NOTE);
+        return !reset.isEmpty()
+                && !reset.equals(new CheckpointProperties(properties).note(ProjectionReset.NOTE));
+    }
+
     /** Loads the latest state, and reapplies the buffered checkpoints on top of it. */
     private void read() throws Exception {
         List<Recorded<RawEvent>> last = streams.readLast(stream);
+        if (!last.isEmpty() && isRewound(last.get(0).event())) {
+            unsaved.clear();
+            version = -1;
+        }
         if (!last.isEmpty() && last.get(0).version() > version) {
             RawEvent state = last.get(0).event();
             if (state.name().equals(StoredEvent.ERASED_NAME)) {
@@ -183,8 +225,7 @@ public final class StreamCheckpointStore implements CheckpointStore {
                         "the checkpoints in stream %s were erased: increase the version of the processor to replay all events"
                                 .formatted(stream));
             }
-            CheckpointProperties loaded = new CheckpointProperties(new Properties());
-            loaded.properties().load(new StringReader(new String(state.payload(), UTF_8)));
+            CheckpointProperties loaded = parse(state);
             SelectionRegistry before = new CheckpointProperties(properties).selections();
             SelectionRegistry after = loaded.selections();
             Map<Integer, Long> latest = loaded.positions();

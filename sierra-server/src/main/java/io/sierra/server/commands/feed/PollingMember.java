@@ -145,7 +145,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         if (tracker.snapshot().waiting() != null) {
             return false;
         }
-        wake(); // it fails, because it has lost its claim
+        wakePoll(); // it fails, because it has lost its claim
         poller = next;
         isPolling = true;
         return true;
@@ -236,8 +236,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         leave();
     }
 
-    @Override
-    protected synchronized void wake() {
+    private void wakePoll() {
         poller.resume().run();
     }
 
@@ -342,8 +341,10 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
                 predecessor.exclude();
             }
         }
-        if (tracker.apply(instruction) != null || instruction instanceof GroupInstruction.Pause) {
-            wake();
+        if (tracker.apply(instruction) != null
+                || instruction instanceof GroupInstruction.Pause
+                || instruction instanceof GroupInstruction.OfferRetries) {
+            wakePoll();
         }
     }
 
@@ -381,7 +382,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     public synchronized void exclude() {
         hasEnded = true;
         registry.members().remove(key, this);
-        wake();
+        wakePoll();
     }
 
     @Override

@@ -203,11 +203,6 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
     }
 
     @Override
-    protected void wake() {
-        subscription.resume();
-    }
-
-    @Override
     protected void deliver(GroupInstruction instruction) {
         subscription.execute(() -> applyInstruction(instruction));
     }
@@ -262,7 +257,7 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
     private void applyInstruction(GroupInstruction instruction) {
         if (instruction instanceof GroupInstruction.Assign assign) {
             hasRedeliveryFilters = !assign.redelivery().isEmpty();
-        } else if (instruction instanceof GroupInstruction.Limit(boolean isFull)) {
+        } else if (instruction instanceof GroupInstruction.OfferRetries(boolean isFull)) {
             isGroupFull = isFull;
         }
         AssignmentChange change = tracker.apply(instruction);

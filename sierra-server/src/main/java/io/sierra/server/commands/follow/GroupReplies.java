@@ -156,8 +156,11 @@ final class GroupReplies {
         int maxDeliveries = status.group().maxDeliveries();
         List<GroupReport.Failed> parked = report.parked();
         List<GroupReport.Failed> pauses = report.pauses();
+        GroupReport.Cut cut =
+                report.cut() == null || report.cut().rewound().isEmpty() ? null : report.cut();
         out.mapHeader(
                 5
+                        + (cut == null ? 0 : 1)
                         + (pauses.isEmpty() ? 0 : 1)
                         + (unreadable.isEmpty() ? 0 : 1)
                         + (timeout == null ? 0 : 1)
@@ -204,6 +207,20 @@ final class GroupReplies {
             out.integer(report.counts().parked());
             out.bulk("delayed_streams");
             out.integer(report.counts().delayed());
+        }
+        if (cut != null) {
+            out.bulk("rewound");
+            out.arrayHeader(cut.rewound().size());
+            cut.rewound()
+                    .forEach((id, next) -> {
+                        out.mapHeader(3);
+                        out.bulk("partition_id");
+                        out.integer(id);
+                        out.bulk("next");
+                        out.integer(next);
+                        out.key(TIME);
+                        out.integer(cut.millis());
+                    });
         }
     }
 

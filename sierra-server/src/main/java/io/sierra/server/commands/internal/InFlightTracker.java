@@ -75,8 +75,8 @@ public final class InFlightTracker {
         /** Suspends or resumes all deliveries. */
         record Pause(boolean isPaused) implements GroupInstruction {}
 
-        /** Suspends or resumes the events of healthy streams. */
-        record Limit(boolean isFull) implements GroupInstruction {}
+        /** Wakes the member for due retries. A full group delivers no other events. */
+        record OfferRetries(boolean isFull) implements GroupInstruction {}
 
         /** Lets the client keep its unacknowledged events, even in revoked partitions. */
         record Extend(long millis) implements GroupInstruction {}
@@ -178,11 +178,8 @@ public final class InFlightTracker {
     }
 
     /** Returns true if another event may be sent. Suspected poison events are sent singly. */
-    public synchronized boolean hasRoom() {
-        suspected.removeIf(partition -> !partition.hasSuspects());
-        return !isPaused
-                && !retries.hasSuspect()
-                && (suspected.isEmpty() || unacknowledged.isEmpty());
+    public boolean hasRoom() {
+        return readinessOf(/* retry= */ null) == Readiness.READY;
     }
 
     /** Records a sent event, including its stream and version in case it must be parked. */
@@ -218,25 +215,33 @@ public final class InFlightTracker {
         return isPaused ? RetryOffer.NONE : retries.offer(reading.values());
     }
 
-    /** Whether a subscriber may be sent a retry that was chosen earlier. */
+    /** Whether a subscriber may be sent an event. */
     public enum Readiness {
         READY,
         WAITING,
         OBSOLETE
     }
 
-    public synchronized Readiness readinessOf(RetriedEvent event) {
-        PartitionProgress partition = reading.get(event.partitionId());
-        FailedStream stream =
-                partition == null ? null : partition.redelivery.failed().find(event.progress());
-        if (stream == null || stream.sequence() > event.sequence()) {
+    /** Checks a retry that was chosen earlier, or for null a new event. */
+    public synchronized Readiness readinessOf(@Nullable RetriedEvent retry) {
+        if (retry != null && !isOpen(retry)) {
             return Readiness.OBSOLETE;
         }
+        suspected.removeIf(partition -> !partition.hasSuspects());
         boolean isSingle =
-                event.isSuspect() || suspected.stream().anyMatch(PartitionProgress::hasSuspects);
+                !suspected.isEmpty()
+                        || retries.hasSuspect()
+                        || (retry != null && retry.isSuspect());
         return isPaused || (isSingle && !unacknowledged.isEmpty())
                 ? Readiness.WAITING
                 : Readiness.READY;
+    }
+
+    private boolean isOpen(RetriedEvent retry) {
+        PartitionProgress partition = reading.get(retry.partitionId());
+        FailedStream stream =
+                partition == null ? null : partition.redelivery.failed().find(retry.progress());
+        return stream != null && stream.sequence() <= retry.sequence();
     }
 
     /** Records the retries that were sent from a cursor on, and the streams that had no events. */
@@ -426,9 +431,9 @@ public final class InFlightTracker {
                         assignment++;
                         yield false;
                     }
-                    case GroupInstruction.Limit limit -> {
-                        isFull = limit.isFull();
-                        assignment++;
+                    case GroupInstruction.OfferRetries offer -> {
+                        assignment += isFull == offer.isFull() ? 0 : 1;
+                        isFull = offer.isFull();
                         yield false;
                     }
                     case GroupInstruction.Extend(long millis) -> {

@@ -187,6 +187,7 @@ public final class RetryReader {
 
         private long version;
         private boolean hasFound;
+        private boolean isVersionExact;
         private boolean hasStopped;
 
         StreamScan(int partitionId, FailedStream stream, long end, long limit) {
@@ -277,9 +278,37 @@ public final class RetryReader {
         }
 
         private void scan(PartitionKey key) throws IOException {
+            isVersionExact = version == 0;
+            scanForward(key);
+            if (!isVersionExact) {
+                // After an accepted loss, new events may reuse the versions before the cursor's.
+                long last = version - 1;
+                while (last >= 0 && last != ScanRange.NO_MORE && !isVersionExact) {
+                    last =
+                            reader.scanStream(
+                                    id,
+                                    key,
+                                    new ScanRange(0, last, /* isBackwards= */ true),
+                                    /* count= */ 1,
+                                    watermark,
+                                    this::onEarlierEvent);
+                }
+                isVersionExact = true;
+                hasStopped = false;
+                scanForward(key);
+            }
+        }
+
+        private boolean onEarlierEvent(EventView event) {
+            isVersionExact = event.partitionSequence() < stream.sequence();
+            version = isVersionExact ? version : event.streamVersion();
+            return true;
+        }
+
+        private void scanForward(PartitionKey key) throws IOException {
             long from = version;
             while (!hasStopped && from != ScanRange.NO_MORE) {
-                long count = limit - events.size() + 1 + (version - stream.version());
+                long count = limit - events.size() + 1 + Math.abs(version - stream.version());
                 from =
                         reader.scanStream(
                                 id,
@@ -293,6 +322,11 @@ public final class RetryReader {
 
         private boolean onEvent(EventView event) {
             long sequence = event.partitionSequence();
+            isVersionExact |= sequence <= stream.sequence();
+            if (!isVersionExact) {
+                hasStopped = true;
+                return false;
+            }
             hasFound = true;
             skipsExpired |= event.streamVersion() > version;
             version = event.streamVersion();

@@ -91,9 +91,6 @@ public abstract class TrackedMember implements GroupMember {
     /** Applies an instruction to the tracker, now or later, in the order of the calls. */
     protected abstract void deliver(GroupInstruction instruction);
 
-    /** Makes the member look for events to deliver. */
-    protected abstract void wake();
-
     /** Returns why this member's last read of a partition failed, or null. */
     protected abstract @Nullable String readProblemOf(int partitionId);
 
@@ -258,12 +255,9 @@ public abstract class TrackedMember implements GroupMember {
 
     @Override
     public void offerRetries(boolean isNowFull) {
-        if (isFull != isNowFull) {
+        if (isFull != isNowFull || !tracker.retryOffer().partitions().isEmpty()) {
             isFull = isNowFull;
-            send(new GroupInstruction.Limit(isFull));
-            wake();
-        } else if (!tracker.retryOffer().partitions().isEmpty()) {
-            wake();
+            send(new GroupInstruction.OfferRetries(isFull));
         }
     }
 

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * the stream's events, which are delivered from this cursor instead. Each rejection creates a new
  * instance; {@link State} lists all other transitions.
  *
- * @param version no unacknowledged event has a lower stream version
+ * @param version the stream version at the cursor, or a lower version
  * @param sequence the partition sequence from which the stream's events are unacknowledged
  * @param failedMillis when the stream was set aside; also tells its failures apart
  * @param dueMillis the end of the latest delay, which orders the streams of one state
@@ -127,7 +127,7 @@ public record FailedStream(
         FailedStream moved =
                 new FailedStream(
                         id,
-                        Math.max(version, newVersion),
+                        newSequence > sequence ? newVersion : Math.max(version, newVersion),
                         Math.max(sequence, newSequence),
                         failedMillis,
                         state,

@@ -1,6 +1,7 @@
 package io.sierra.server.groups.internal;
 
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +16,11 @@ public record GroupReport(
         long backoffMillis,
         Counts counts,
         List<Failed> parked,
-        List<Failed> pauses) {
+        List<Failed> pauses,
+        @Nullable Cut cut) {
+    /** The latest loss of events, and where it has moved the checkpoints to, by partition id. */
+    public record Cut(long millis, Map<Integer, Long> rewound) {}
+
     /** The numbers of streams that wait for an operator, and for the end of a delay. */
     public record Counts(int parked, int delayed) {}
 

@@ -279,6 +279,24 @@ final class GroupRetryTest {
     }
 
     @Test
+    void cursorWhoseVersionWasReusedAfterALoss_skipsNoEvent() throws IOException {
+        int partition = (int) client.run("EAPPEND", "bad", "E0").get("partition_id").number();
+        client.append("bad", "E1");
+        String state =
+                """
+                {"names":[],"prefix":"","generation":0,"members":[],"next":[0,0],"owners":[-1,-1],"aside":
+                [{"partition":%d,"next":2,"streams":[{"id":"bad","version":5,"sequence":0,"state":"DUE"}]}]}
+                """;
+        server.appendUnchecked(
+                "$group-g",
+                StreamId.of("$group-g").defaultPartitionKey(),
+                "GroupChanged",
+                state.formatted(partition));
+
+        assertThat(a.drain(client)).containsExactly("bad", "bad");
+    }
+
+    @Test
     void seededOutage_repeatsNoEvent() throws Exception {
         for (long seed : RandomTestSeeds.from(1, 1).toArray()) {
             try (FeedClient subscriber = new FeedClient(server.connect())) {

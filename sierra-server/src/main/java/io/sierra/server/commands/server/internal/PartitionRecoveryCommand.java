@@ -30,7 +30,12 @@ public final class PartitionRecoveryCommand extends ImmediateCommand {
             }
             lost.add(Integer.parseInt(node));
         }
-        client.async().beginBlocking(() -> recover(new RecoveryRequest(lost, isDryRun), client));
+        client.async()
+                .beginBlocking(() ->
+                        recover(
+                                new RecoveryRequest(
+                                        lost, isDryRun, client.commands().groups()::onCut),
+                                client));
     }
 
     private static Runnable recover(RecoveryRequest request, Client client) {

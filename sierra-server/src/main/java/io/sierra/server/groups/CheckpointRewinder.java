@@ -1,0 +1,201 @@
+package io.sierra.server.groups;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.cluster.Node;
+import io.sierra.protocol.id.OwnStreams;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.server.groups.internal.GroupReport;
+import io.sierra.storage.check.PendingCut;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.read.ListedStream;
+import io.sierra.storage.read.StreamPage;
+import io.sierra.storage.read.StreamRange;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Moves the checkpoints of consumer groups and Java processors back to a {@link PendingCut}, so
+ * that no consumer skips the events that reuse lost sequences. Each consumer's state records the
+ * cut, which therefore applies only once. Thread-safe; methods block.
+ */
+final class CheckpointRewinder implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(CheckpointRewinder.class);
+    private static final Duration RETRY_INTERVAL = Duration.ofMillis(100);
+    private static final int PAGE_STREAMS = 1_000;
+
+    private final Node node;
+
+    /** By {@link PendingCut#millis}. Only one thread at a time works on a cut. */
+    private final Map<Long, PendingCut> pending = new ConcurrentHashMap<>();
+
+    private final Queue<Thread> threads = new ConcurrentLinkedQueue<>();
+    private final CountDownLatch closing = new CountDownLatch(1);
+
+    CheckpointRewinder(Node node) {
+        this.node = node;
+    }
+
+    /** Continues with the cuts that a tool or an earlier process has stored. */
+    void start() throws IOException {
+        Device directory = node.directory();
+        if (directory != null) {
+            PendingCut.readAll(directory).forEach(cut -> finishInBackground(cut, directory));
+        }
+    }
+
+    /** Stores a cut, and returns when the checkpoints in the available partitions are rewound. */
+    void onCut(Map<Integer, Long> ends) throws IOException {
+        Device directory = Objects.requireNonNull(node.directory());
+        finishInBackground(advance(PendingCut.create(directory, ends), directory), directory);
+    }
+
+    /** Rewinds a group ahead of its turn, so that a joining member starts at the cut. */
+    void beforeJoin(StreamId group) throws GroupException, IOException {
+        for (PendingCut cut : pending.values()) {
+            if (!cut.finished()
+                    .contains(node.partitioning().partitionOf(group.defaultPartitionKey()))) {
+                rewindGroup(group, cut);
+            }
+        }
+    }
+
+    private void finishInBackground(PendingCut cut, Device directory) {
+        pending.put(cut.millis(), cut);
+        threads.add(Thread.ofVirtual().name("sierra-rewind").start(() -> finish(cut, directory)));
+    }
+
+    private void finish(PendingCut start, Device directory) {
+        try {
+            PendingCut cut = advance(start, directory);
+            while (cut.finished().size() < node.partitioning().partitionCount()) {
+                pending.put(cut.millis(), cut);
+                if (closing.await(RETRY_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+                    return;
+                }
+                cut = advance(cut, directory);
+            }
+            pending.remove(cut.millis());
+            cut.delete(directory);
+        } catch (IOException e) {
+            LOG.warn("cannot delete the record of a finished recovery: {}", e.toString());
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Rewinds the checkpoints that are stored in the available partitions. */
+    private PendingCut advance(PendingCut cut, Device directory) {
+        Set<Integer> finished = new HashSet<>(cut.finished());
+        for (int id = 0;
+                id < node.partitioning().partitionCount() && closing.getCount() > 0;
+                id++) {
+            if (!finished.contains(id)
+                    && node.subscriptions().problemOf(id) == null
+                    && tryRewindAll(id, cut)) {
+                finished.add(id);
+            }
+        }
+        try {
+            return finished.equals(cut.finished()) ? cut : cut.withFinished(finished, directory);
+        } catch (IOException e) {
+            LOG.debug("cannot store the progress of a recovery, will retry", e);
+            return cut;
+        }
+    }
+
+    private boolean tryRewindAll(int partitionId, PendingCut cut) {
+        try {
+            GroupStateStream.awaitLatest(node, partitionId);
+            for (ListedStream processor : list(SystemStreamKind.PROCESSOR, partitionId)) {
+                log(processor.streamId(), new ProcessorCheckpoints(node, processor).rewindTo(cut));
+            }
+            for (ListedStream group : list(SystemStreamKind.GROUP, partitionId)) {
+                if (OwnStreams.isOwnKey(group.streamId(), group.partitionKey())) {
+                    rewindGroup(group.streamId(), cut);
+                }
+            }
+            return true;
+        } catch (GroupException | IOException | RuntimeException e) {
+            LOG.debug("cannot rewind the checkpoints in partition {}, will retry", partitionId, e);
+            return false;
+        }
+    }
+
+    private List<ListedStream> list(SystemStreamKind kind, int partitionId) throws IOException {
+        long[] ends = new long[node.partitioning().partitionCount()];
+        ends[partitionId] = node.reader().watermark(partitionId);
+        List<ListedStream> streams = new ArrayList<>();
+        StreamRange all = new StreamRange(kind.id().getBytes(UTF_8), new byte[0]);
+        for (StreamRange rest = all; rest != null; ) {
+            StreamPage page = node.reader().listStreams(rest, PAGE_STREAMS, ends);
+            streams.addAll(page.streams());
+            rest = page.goesOnAfter().map(name -> all.after(name.utf8())).orElse(null);
+        }
+        return streams;
+    }
+
+    private void rewindGroup(StreamId id, PendingCut cut) throws GroupException, IOException {
+        GroupStateStream stream = new GroupStateStream(node, id, GroupCache.of(node));
+        stream.awaitLatest();
+        Map<Integer, Long> rewound = new TreeMap<>();
+        stream.change(group -> {
+            rewound.clear();
+            GroupState state = new GroupState(group, stream.options());
+            GroupReport.Cut last = state.options().cut();
+            if (last != null && last.millis() == cut.millis()) {
+                return group;
+            }
+            rewound.putAll(cut.ends());
+            rewound.entrySet()
+                    .removeIf(end -> group.partitions().get(end.getKey()).next() <= end.getValue());
+            GroupState next = state.withEach(each -> each.cutAt(cut.ends()));
+            Map<Integer, Long> reported = new TreeMap<>(last == null ? Map.of() : last.rewound());
+            reported.putAll(rewound);
+            stream.setOptions(next.options().withCut(new GroupReport.Cut(cut.millis(), reported)));
+            return next.equals(state) ? group : next.fenced().group();
+        });
+        if (!stream.isUnusable()) {
+            stream.requireLoaded();
+        }
+        log(id, rewound);
+    }
+
+    private static void log(StreamId consumer, Map<Integer, Long> rewound) {
+        if (!rewound.isEmpty()) {
+            LOG.warn(
+                    "{}: the consumer had passed events that are lost, and continues at these"
+                            + " sequences, by partition: {}",
+                    consumer,
+                    rewound);
+        }
+    }
+
+    /** Waits briefly for running changes. The next start continues with unfinished cuts. */
+    @Override
+    public void close() {
+        closing.countDown();
+        try {
+            for (Thread thread : threads) {
+                var _ = thread.join(Duration.ofSeconds(1));
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package io.sierra.server.groups;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.cluster.Node;
+import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.server.internal.SystemStream;
+import io.sierra.storage.check.PendingCut;
+import io.sierra.storage.read.ListedStream;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.EventViews;
+import io.sierra.storage.read.internal.FirstEvent;
+import java.io.IOException;
+import java.io.StringReader;
+import java.io.StringWriter;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** The state of a Java client's processor, in the client's properties format. */
+record ProcessorCheckpoints(Node node, ListedStream stream) {
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(10);
+    private static final String NAME = SystemStreamKind.Names.PROCESSOR_CHANGED;
+    private static final String RESET = "note.reset";
+
+    /** Returns the new positions of the partitions in which the processor had passed the cut. */
+    Map<Integer, Long> rewindTo(PendingCut cut) throws GroupException, IOException {
+        Map<Integer, Long> rewound = new TreeMap<>();
+        var _ =
+                new SystemStream<>(
+                                node,
+                                stream.streamId(),
+                                stream.partitionKey(),
+                                RETRY_BACKOFF,
+                                GroupException::new)
+                        .compareAndAppend(() -> {
+                            rewound.clear();
+                            try {
+                                return prepare(cut, rewound);
+                            } catch (IllegalArgumentException _) {
+                                return null; // not the state of a processor
+                            }
+                        });
+        return rewound;
+    }
+
+    private SystemStream.@Nullable Change prepare(PendingCut cut, Map<Integer, Long> rewound)
+            throws IOException {
+        Optional<Map.Entry<Long, byte[]>> last =
+                FirstEvent.inStream(
+                        node.reader(),
+                        stream.streamId(),
+                        stream.partitionKey(),
+                        new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ true),
+                        node.reader().watermark(stream.partitionId()),
+                        event ->
+                                NAME.equals(new String(EventViews.nameOf(event), UTF_8))
+                                        ? Map.entry(
+                                                event.streamVersion(), EventViews.payloadOf(event))
+                                        : null);
+        if (last.isEmpty()) {
+            return null;
+        }
+        Properties state = new Properties();
+        state.load(new StringReader(new String(last.get().getValue(), UTF_8)));
+        // A reset with a new revision of the selections makes running instances reload the state.
+        String revision = "cut-" + cut.millis();
+        if (revision.equals(state.setProperty(RESET, revision))) {
+            return null;
+        }
+        state.computeIfPresent(
+                "selections", (_, text) -> text.toString().replaceFirst("^.+", revision));
+        for (String key : state.stringPropertyNames()) {
+            String[] parts = key.split("\\.", -1);
+            Long end =
+                    parts.length > 1 && parts[1].matches("\\d+")
+                            ? cut.ends().get(Integer.valueOf(parts[1]))
+                            : null;
+            if (end == null) {
+                continue;
+            }
+            if (parts[0].equals("position") && Long.parseLong(state.getProperty(key)) > end) {
+                state.setProperty(key, end.toString());
+                state.remove("anchor." + parts[1]);
+                rewound.put(Integer.valueOf(parts[1]), end);
+            } else if (parts[0].equals("parked")
+                    && Long.parseLong(parts[parts.length - 1]) >= end) {
+                state.remove(key);
+            }
+        }
+        StringWriter text = new StringWriter();
+        state.store(text, /* comments= */ null);
+        return new SystemStream.Change(NAME, text.toString().getBytes(UTF_8), last.get().getKey());
+    }
+}
