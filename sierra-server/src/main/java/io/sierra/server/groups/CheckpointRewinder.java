@@ -44,6 +44,12 @@ final class CheckpointRewinder implements AutoCloseable {
     /** By {@link PendingCut#millis}. Only one thread at a time works on a cut. */
     private final Map<Long, PendingCut> pending = new ConcurrentHashMap<>();
 
+    /**
+     * Keeps two pending cuts from rewinding a consumer in turn, and spares a group created since.
+     */
+    private final Set<Map.Entry<Long, StreamId>> applied = ConcurrentHashMap.newKeySet();
+
+    private final Set<StreamId> reported = ConcurrentHashMap.newKeySet();
     private final Queue<Thread> threads = new ConcurrentLinkedQueue<>();
     private final CountDownLatch closing = new CountDownLatch(1);
 
@@ -70,7 +76,7 @@ final class CheckpointRewinder implements AutoCloseable {
         for (PendingCut cut : pending.values()) {
             if (!cut.finished()
                     .contains(node.partitioning().partitionOf(group.defaultPartitionKey()))) {
-                rewindGroup(group, cut);
+                rewindOnce(group, cut, () -> rewindGroup(group, cut));
             }
         }
     }
@@ -122,18 +128,55 @@ final class CheckpointRewinder implements AutoCloseable {
     private boolean tryRewindAll(int partitionId, PendingCut cut) {
         try {
             GroupStateStream.awaitLatest(node, partitionId);
+            boolean isComplete = true;
             for (ListedStream processor : list(SystemStreamKind.PROCESSOR, partitionId)) {
-                log(processor.streamId(), new ProcessorCheckpoints(node, processor).rewindTo(cut));
+                isComplete &=
+                        tryRewind(
+                                processor.streamId(),
+                                cut,
+                                () -> new ProcessorCheckpoints(node, processor).rewindTo(cut));
             }
             for (ListedStream group : list(SystemStreamKind.GROUP, partitionId)) {
                 if (OwnStreams.isOwnKey(group.streamId(), group.partitionKey())) {
-                    rewindGroup(group.streamId(), cut);
+                    isComplete &=
+                            tryRewind(
+                                    group.streamId(),
+                                    cut,
+                                    () -> rewindGroup(group.streamId(), cut));
                 }
             }
-            return true;
+            return isComplete;
         } catch (GroupException | IOException | RuntimeException e) {
             LOG.debug("cannot rewind the checkpoints in partition {}, will retry", partitionId, e);
             return false;
+        }
+    }
+
+    private interface Rewind {
+        /** Returns the checkpoints that have moved, by partition id. */
+        Map<Integer, Long> run() throws GroupException, IOException;
+    }
+
+    private boolean tryRewind(StreamId consumer, PendingCut cut, Rewind rewind) {
+        try {
+            rewindOnce(consumer, cut, rewind);
+            return true;
+        } catch (GroupException | IOException e) {
+            if (reported.add(consumer)) {
+                LOG.warn(
+                        "{}: cannot rewind the consumer after a loss, will retry: {}",
+                        consumer,
+                        e.getMessage());
+            }
+            return false;
+        }
+    }
+
+    private void rewindOnce(StreamId consumer, PendingCut cut, Rewind rewind)
+            throws GroupException, IOException {
+        if (!applied.contains(Map.entry(cut.millis(), consumer))) {
+            log(consumer, rewind.run());
+            applied.add(Map.entry(cut.millis(), consumer));
         }
     }
 
@@ -150,7 +193,8 @@ final class CheckpointRewinder implements AutoCloseable {
         return streams;
     }
 
-    private void rewindGroup(StreamId id, PendingCut cut) throws GroupException, IOException {
+    private Map<Integer, Long> rewindGroup(StreamId id, PendingCut cut)
+            throws GroupException, IOException {
         GroupStateStream stream = new GroupStateStream(node, id, GroupCache.of(node));
         stream.awaitLatest();
         Map<Integer, Long> rewound = new TreeMap<>();
@@ -165,15 +209,15 @@ final class CheckpointRewinder implements AutoCloseable {
             rewound.entrySet()
                     .removeIf(end -> group.partitions().get(end.getKey()).next() <= end.getValue());
             GroupState next = state.withEach(each -> each.cutAt(cut.ends()));
-            Map<Integer, Long> reported = new TreeMap<>(last == null ? Map.of() : last.rewound());
-            reported.putAll(rewound);
-            stream.setOptions(next.options().withCut(new GroupReport.Cut(cut.millis(), reported)));
+            Map<Integer, Long> all = new TreeMap<>(last == null ? Map.of() : last.rewound());
+            all.putAll(rewound);
+            stream.setOptions(next.options().withCut(new GroupReport.Cut(cut.millis(), all)));
             return next.equals(state) ? group : next.fenced().group();
         });
         if (!stream.isUnusable()) {
             stream.requireLoaded();
         }
-        log(id, rewound);
+        return rewound;
     }
 
     private static void log(StreamId consumer, Map<Integer, Long> rewound) {
@@ -190,9 +234,15 @@ final class CheckpointRewinder implements AutoCloseable {
     @Override
     public void close() {
         closing.countDown();
+        await(Duration.ofSeconds(1));
+    }
+
+    /** Waits until all consumers are rewound, or until the timeout. */
+    void await(Duration timeout) {
+        long endNanos = System.nanoTime() + timeout.toNanos();
         try {
             for (Thread thread : threads) {
-                var _ = thread.join(Duration.ofSeconds(1));
+                var _ = thread.join(Duration.ofNanos(endNanos - System.nanoTime()));
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();

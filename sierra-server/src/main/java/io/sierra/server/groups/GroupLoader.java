@@ -9,6 +9,8 @@ import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.groups.GroupRecords.Replay;
 import io.sierra.server.groups.StoredGroup.Form;
+import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.storage.internal.HeapPlan;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
@@ -39,8 +41,9 @@ final class GroupLoader {
     private static final int MAX_TEXT_BYTES_PER_PARTITION = 128;
     private static final int PAGE_BYTES = 256 << 10;
 
-    /** About a quarter of the heap. Only a node with a much larger heap stores so many streams. */
-    private static final long MAX_LOADED_STREAMS = Runtime.getRuntime().maxMemory() / 1_300;
+    /** Only a node with a much larger heap stores so many streams. */
+    private static final long MAX_LOADED_STREAMS =
+            HeapPlan.CURRENT.ceilingBytes(HeapPlan.Share.CLIENTS) / FailedStream.HEAP_BYTES;
 
     private final EventReader reader;
     private final StreamId streamId;

@@ -1,7 +1,9 @@
 package io.sierra.server.groups;
 
+import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.internal.StateBudget;
+import io.sierra.storage.internal.HeapPlan;
 
 /**
  * The share of the {@link StateBudget} that a consumer group with members on this node holds. A
@@ -25,13 +27,8 @@ final class GroupMemory {
     /** The size of a loaded state as a multiple of its stored length. */
     private static final int STATE_FACTOR = 2;
 
-    /** A failed stream with a UUID in its id, and its two tree nodes. */
-    static final int STREAM_BYTES = 320;
-
-    /** Both give a group over 100,000 failed streams with the default heap. */
-    private static final int HEAP_BYTES_PER_STREAM = 7_000;
-
-    private static final int BUDGET_BYTES_PER_STREAM = 4 * STREAM_BYTES;
+    /** Gives a group a quarter of the budget: about 105,000 streams by default. */
+    private static final int BUDGET_BYTES_PER_STREAM = 4 * FailedStream.HEAP_BYTES;
 
     /** Keeps the state of a group within the size that an older node loads. */
     private static final int MIN_HEADROOM_STREAMS = 400;
@@ -71,7 +68,7 @@ final class GroupMemory {
     void update(long memberBytes, StoredGroup stored) {
         long stateBytes =
                 (long) STATE_FACTOR * stored.textBytes()
-                        + (long) STREAM_BYTES * stored.failedCount();
+                        + (long) FailedStream.HEAP_BYTES * stored.failedCount();
         hold(groupBytes(partitions) + memberBytes + stateBytes);
     }
 
@@ -95,9 +92,8 @@ final class GroupMemory {
 
     private int streamLimit(GroupStateStream stream) {
         long fitting =
-                Math.min(
-                        Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_STREAM,
-                        budget.limitBytes() / BUDGET_BYTES_PER_STREAM);
+                Math.min(HeapPlan.Share.STATE.bytes(), budget.limitBytes())
+                        / BUDGET_BYTES_PER_STREAM;
         return stream.storesChanges()
                 ? Math.clamp(fitting, SetAside.MAX_STREAMS, Integer.MAX_VALUE / 2)
                 : SetAside.MAX_STREAMS;

@@ -116,6 +116,12 @@ public final class Groups implements AutoCloseable {
         rewinder.onCut(ends);
     }
 
+    /** Waits until all consumers are rewound, or until the timeout. */
+    @Internal
+    public void awaitRewinds(Duration timeout) {
+        rewinder.await(timeout);
+    }
+
     public Node node() {
         return node;
     }

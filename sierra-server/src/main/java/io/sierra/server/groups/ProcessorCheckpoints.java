@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
@@ -47,6 +48,19 @@ record ProcessorCheckpoints(Node node, ListedStream stream) {
         return rewound;
     }
 
+    /** Limits a comma-separated list of positions, which is in the order of the partitions. */
+    private static String limited(String positions, PendingCut cut) {
+        String[] each = positions.isEmpty() ? new String[0] : positions.split(",", -1);
+        Arrays.setAll(
+                each,
+                id ->
+                        Long.toString(
+                                Math.min(
+                                        Long.parseLong(each[id]),
+                                        cut.ends().getOrDefault(id, Long.MAX_VALUE))));
+        return String.join(",", each);
+    }
+
     private SystemStream.@Nullable Change prepare(PendingCut cut, Map<Integer, Long> rewound)
             throws IOException {
         Optional<Map.Entry<Long, byte[]>> last =
@@ -73,6 +87,7 @@ record ProcessorCheckpoints(Node node, ListedStream stream) {
         }
         state.computeIfPresent(
                 "selections", (_, text) -> text.toString().replaceFirst("^.+", revision));
+        state.computeIfPresent("note.start", (_, starts) -> limited(starts.toString(), cut));
         for (String key : state.stringPropertyNames()) {
             String[] parts = key.split("\\.", -1);
             Long end =

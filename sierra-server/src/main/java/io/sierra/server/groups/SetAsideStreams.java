@@ -6,6 +6,7 @@ import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStreams;
+import io.sierra.storage.internal.HeapPlan;
 import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ListedStream;
@@ -134,13 +135,14 @@ public final class SetAsideStreams {
         }
         Needed all = new Needed(new HashMap<>());
         long count = 0;
+        long maxBytes = HeapPlan.CURRENT.ceilingBytes(Share.CLIENTS);
         for (Map.Entry<StreamId, Summary> group : groups.entrySet()) {
             Needed known = group.getValue().streams().get();
             Needed streams = known == null ? neededBy(load(group.getKey())) : known;
             streams.partitions.forEach((id, each) -> each.forEach(one -> all.add(id, one)));
             count += streams.count();
-            if (count * GroupMemory.STREAM_BYTES > Share.STATE.bytes()) {
-                throw tooLarge(Share.STATE.bytes());
+            if (count * FailedStream.HEAP_BYTES > maxBytes) {
+                throw tooLarge(maxBytes);
             }
         }
         return all;
@@ -196,7 +198,7 @@ public final class SetAsideStreams {
                 stream.nextVersion() - 1,
                 streams.count() > 0 || (group != null && group.maxDeliveries() > 0),
                 isLarge ? new SoftReference<>(streams)::get : () -> streams,
-                (isLarge ? 0 : GroupMemory.STREAM_BYTES * streams.count())
+                (isLarge ? 0 : FailedStream.HEAP_BYTES * streams.count())
                         + ENTRY_BYTES
                         + stream.streamId().utf8().length);
     }

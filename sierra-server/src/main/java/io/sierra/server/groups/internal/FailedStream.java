@@ -25,6 +25,9 @@ public record FailedStream(
             Comparator.comparingLong(FailedStream::failedMillis)
                     .thenComparingLong(FailedStream::sequence);
 
+    /** The heap of a stream with a UUID in its id, including its two tree nodes. */
+    public static final int HEAP_BYTES = 320;
+
     private static final long FNV_PRIME = 0x100_0000_01b3L;
 
     /** The states, whose names are stored. */

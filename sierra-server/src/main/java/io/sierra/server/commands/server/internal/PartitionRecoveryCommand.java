@@ -8,6 +8,7 @@ import io.sierra.server.commands.ImmediateCommand;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -15,6 +16,11 @@ import java.util.Set;
 
 /** {@code ERECOVER PLAN|APPLY [lost-node ...]}: recovers the partitions that have no quorum. */
 public final class PartitionRecoveryCommand extends ImmediateCommand {
+    /**
+     * Time for the recovered partitions to elect leaders, and for their consumers to be rewound.
+     */
+    private static final Duration REWIND_TIMEOUT = Duration.ofSeconds(5);
+
     @Override
     protected void answer(Arguments request, Client client) {
         boolean isDryRun = request.text(1).equalsIgnoreCase("PLAN");
@@ -41,6 +47,9 @@ public final class PartitionRecoveryCommand extends ImmediateCommand {
     private static Runnable recover(RecoveryRequest request, Client client) {
         try {
             List<RecoveryOutcome> outcomes = client.node().recoverPartitions(request);
+            if (!request.isDryRun()) {
+                client.commands().groups().awaitRewinds(REWIND_TIMEOUT);
+            }
             return () -> reply(outcomes, client);
         } catch (IllegalArgumentException e) {
             return () -> client.connection().replyError("ERR " + e.getMessage());

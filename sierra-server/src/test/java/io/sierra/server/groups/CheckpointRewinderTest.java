@@ -1,0 +1,130 @@
+package io.sierra.server.groups;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.cluster.BlockingAppend;
+import io.sierra.cluster.LocalNode;
+import io.sierra.cluster.NodeOptions;
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.Receipt;
+import io.sierra.storage.StoreOptions;
+import io.sierra.storage.check.PendingCut;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.EventViews;
+import io.sierra.storage.read.internal.FirstEvent;
+import io.sierra.testing.IntegrationTest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests how stored cuts move the checkpoints of groups and processors. */
+@IntegrationTest
+final class CheckpointRewinderTest {
+    private static final StreamId GROUP = GroupStateStream.idOf("größe");
+    private static final StreamId PROCESSOR = StreamId.of("$processor-p-1");
+
+    private @TempDir Path directory;
+    private LocalNode node;
+
+    @BeforeEach
+    void open() throws IOException {
+        node =
+                LocalNode.open(
+                        NodeOptions.in(directory)
+                                .withStore(StoreOptions.defaults().withPartitioning(2, 1)));
+    }
+
+    @AfterEach
+    void close() {
+        node.close();
+    }
+
+    private void rewind(PendingCut cut) throws IOException {
+        cut.withFinished(Set.of(), node.directory());
+        try (CheckpointRewinder rewinder = new CheckpointRewinder(node)) {
+            rewinder.start();
+            rewinder.await(Duration.ofMinutes(1));
+        }
+        assertThat(PendingCut.readAll(node.directory())).isEmpty();
+    }
+
+    @Test
+    void group_forgetsItsLostProgressAndFailures_onlyOnce() throws Exception {
+        GroupStateStream stream = new GroupStateStream(node, GROUP, new GroupCache());
+        SetAside parked =
+                SetAside.NOTHING
+                        .with(new Unacknowledged.Event(0, 79, "kept", 0), 1)
+                        .with(new Unacknowledged.Event(0, 80, "lost", 0), 1);
+        stream.createOrChange(_ ->
+                new Group(
+                        new Group.Filter(List.of(), ""),
+                        0,
+                        List.of(),
+                        List.of(new Group.Share(100, null, parked), new Group.Share(7, null))));
+        PendingCut cut = new PendingCut(1, Map.of(0, 80L, 1, 9L), Set.of());
+
+        rewind(cut);
+
+        stream.refresh();
+        Group group = Objects.requireNonNull(stream.group());
+        assertThat(group.generation()).isOne();
+        assertThat(group.partitions()).extracting(Group.Share::next).containsExactly(80L, 7L);
+        assertThat(group.partitions().getFirst().failed().all())
+                .extracting(FailedStream::id)
+                .containsExactly("kept");
+
+        stream.change(known -> known.moved(new Receipt(0, 90, 0)));
+        rewind(cut); // as after a crash before the cut was deleted
+        stream.refresh();
+        assertThat(Objects.requireNonNull(stream.group()).partitions().getFirst().next())
+                .isEqualTo(90);
+    }
+
+    @Test
+    void processor_forgetsItsLostPositionsStartAndParkedEvents() throws Exception {
+        String before =
+                "position.0=100\n"
+                        + "position.1=7\n"
+                        + "anchor.0=x\n"
+                        + "note.start=95,7\n"
+                        + "parked.0.79=a\n"
+                        + "parked.0.80=b";
+        PartitionKey key = PROCESSOR.defaultPartitionKey();
+        BlockingAppend.to(
+                node,
+                new Command.Append(
+                        key, NewEvent.of(PROCESSOR.toString(), "ProcessorChanged", before)));
+
+        rewind(new PendingCut(1, Map.of(0, 80L), Set.of()));
+
+        byte[] after =
+                FirstEvent.inStream(
+                                node.reader(),
+                                PROCESSOR,
+                                key,
+                                ScanRange.ascending(1, 1),
+                                node.reader().watermark(node.partitioning().partitionOf(key)),
+                                EventViews::payloadOf)
+                        .orElseThrow();
+        assertThat(new String(after, UTF_8).lines().skip(1))
+                .containsExactlyInAnyOrder(
+                        "position.0=80",
+                        "position.1=7",
+                        "note.start=80,7",
+                        "parked.0.79=a",
+                        "note.reset=cut-1");
+    }
+}
