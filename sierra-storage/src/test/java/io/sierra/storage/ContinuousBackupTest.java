@@ -929,18 +929,6 @@ final class ContinuousBackupTest {
         new Follower().run();
         List<String> segments = bucket.keys("segments");
         MemoryDevice device = new MemoryDevice();
-        FallbackRestore.Advice none =
-                new FallbackRestore.Advice() {
-                    @Override
-                    public String selecting(String options) {
-                        return options;
-                    }
-
-                    @Override
-                    public String salvaging() {
-                        return "";
-                    }
-                };
         try (BackupTarget target = location.open()) {
             var request =
                     new FallbackRestore.Request(
@@ -951,13 +939,12 @@ final class ContinuousBackupTest {
                             throw new IOException("injected");
                         }
                     };
-            assertThatThrownBy(
-                            () -> new FallbackRestore(target, request, device, listener).run(none))
+            assertThatThrownBy(() -> new FallbackRestore(target, request, device, listener).run())
                     .hasMessageContaining("injected");
             device.flipBits(TestStore.dataFile(1), 100, 1);
             List<String> requests = new CopyOnWriteArrayList<>();
             bucket.interceptor = requests::add;
-            new FallbackRestore(target, request, device, listener).run(none);
+            new FallbackRestore(target, request, device, listener).run();
 
             // The check of its length reads the start of each segment.
             assertThat(Collections.frequency(requests, "read " + segments.get(0)))

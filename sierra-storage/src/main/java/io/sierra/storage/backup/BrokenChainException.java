@@ -1,5 +1,6 @@
 package io.sierra.storage.backup;
 
+import io.sierra.storage.backup.internal.RestoreProblem;
 import java.io.IOException;
 import java.time.Instant;
 
@@ -13,5 +14,9 @@ final class BrokenChainException extends IOException {
     BrokenChainException(String message, Instant reached) {
         super(message);
         this.reached = reached;
+    }
+
+    RestoreProblem problem() {
+        return new RestoreProblem.BrokenChain(String.valueOf(getMessage()), reached);
     }
 }

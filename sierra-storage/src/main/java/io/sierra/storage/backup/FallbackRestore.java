@@ -3,25 +3,23 @@ package io.sierra.storage.backup;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.Features;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.backup.RecoveryPoints.Plan;
 import io.sierra.storage.backup.internal.LaterDeletions;
+import io.sierra.storage.backup.internal.RestoreProblem;
+import io.sierra.storage.check.EarlyEndMarker;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.UnreachableException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/**
- * Restores a recovery point from the newest base that is intact. If no base leads to the recovery
- * point, the error lists the commands that restore the most.
- */
+/** Executes the first plan for a recovery point whose files are intact. */
 @Internal
 public final class FallbackRestore {
     /**
@@ -34,17 +32,16 @@ public final class FallbackRestore {
     public record Request(
             String startId, Instant until, LaterDeletions deletions, boolean salvages) {}
 
-    /** The restored store, and the backup that the restore started from. */
-    public record Outcome(String startId, Restore.Result result) {}
+    /**
+     * The result of a restore.
+     *
+     * @param startId the backup that the restore started from
+     * @param restored null if no plan has succeeded
+     */
+    public record Outcome(
+            String startId, @Nullable BackupManifest restored, List<RestoreProblem> problems) {}
 
-    /** Formats variants of the running command. */
-    public interface Advice {
-        /** Returns the command for another recovery point, given as options. */
-        String selecting(String options);
-
-        String salvaging();
-    }
-
+    private final RecoveryPoints points;
     private final BackupTarget source;
     private final Request request;
     private final Device device;
@@ -54,6 +51,7 @@ public final class FallbackRestore {
     /** Prepares a restore into a directory from {@link #open}. */
     public FallbackRestore(
             BackupTarget source, Request request, Device device, BackupListener listener) {
+        this.points = new RecoveryPoints(source);
         this.source = source;
         this.request = request;
         this.device = device;
@@ -65,68 +63,60 @@ public final class FallbackRestore {
         return RestoreDirectory.open(directory, /* resumes= */ true);
     }
 
-    public Outcome run(Advice advice) throws IOException {
-        Set<String> lines = new LinkedHashSet<>();
-        Set<String> warned = new HashSet<>();
-        BackupManifest salvageable = null;
-        List<String> older =
-                source.ids().reversed().stream()
-                        .filter(id -> id.compareTo(request.startId) < 0)
-                        .toList();
-        for (String id : Stream.concat(Stream.of(request.startId), older.stream()).toList()) {
+    public Outcome run() throws IOException {
+        List<RestoreProblem> problems = new ArrayList<>();
+        List<String> unreported = new ArrayList<>();
+        RestoreProblem alternative = null;
+        Plan salvageable = null;
+        for (Plan plan : points.plans(request.startId, request.until)) {
             BackupManifest backup = null;
             try {
-                backup = read(id);
-                if (id.equals(request.startId) || BackupId.isBase(id)) {
-                    if (!id.equals(request.startId)) {
-                        lines.stream().filter(warned::add).forEach(listener::warning);
-                        listener.warning("trying base %s and its deltas".formatted(id));
+                backup = read(plan.backupId());
+                if (plan.mayReachRequest()) {
+                    if (plan.isFallback()) {
+                        unreported.forEach(listener::warning);
+                        unreported.clear();
+                        listener.warning("trying base %s and its deltas".formatted(backup.id()));
                     }
-                    return restore(backup, /* salvages= */ false);
+                    return execute(plan, backup, /* salvages= */ false);
                 }
                 if (isIntact(backup)) {
-                    lines.add(
-                            "the events that were stored after %s are missing from the newest intact backup; to restore that backup, run:\n  %s"
-                                    .formatted(
-                                            backup.finishedAt(),
-                                            advice.selecting("--backup " + id)));
+                    alternative =
+                            new RestoreProblem.OnlyOlderBackup(
+                                    plan.backupId(), backup.finishedAt());
                     break;
                 }
             } catch (DamagedTargetException e) {
                 if (salvageable == null) { // the older bases mostly share these problems
-                    lines.add(String.valueOf(e.getMessage()));
+                    unreported.add(String.valueOf(e.getMessage()));
+                    problems.add(new RestoreProblem.UnusableBackup(unreported.getLast()));
                     // The end of a replica's log cannot be reconstructed.
-                    salvageable =
-                            backup == null || backup.store().features().contains(Features.REPLICAS)
-                                    ? null
-                                    : backup;
+                    if (backup != null && !backup.store().features().contains(Features.REPLICAS)) {
+                        salvageable = plan;
+                    }
                 }
             } catch (BrokenChainException e) {
-                lines.add(explain(e, advice));
+                alternative = e.problem();
                 break;
             }
         }
         if (salvageable != null && request.salvages) {
+            unreported.forEach(listener::warning);
             try {
-                lines.stream().limit(1).filter(warned::add).forEach(listener::warning);
-                return restore(salvageable, /* salvages= */ true);
+                return execute(salvageable, read(salvageable.backupId()), /* salvages= */ true);
             } catch (BrokenChainException e) {
-                throw new IOException(explain(e, advice), e);
+                return new Outcome(request.startId, /* restored= */ null, List.of(e.problem()));
             }
         }
-        if (salvageable != null) {
-            lines.add(
-                    "to restore all events except those in the missing or corrupt parts of backup %s, run:\n  %s"
-                            .formatted(salvageable.id(), advice.salvaging()));
-        } else if (lines.stream().noneMatch(line -> line.contains("run:"))) {
-            lines.add("the target has no intact backup up to that time");
+        if (alternative != null) {
+            problems.add(alternative);
         }
-        throw new IOException(String.join("\n", lines));
-    }
-
-    private static String explain(BrokenChainException e, Advice advice) {
-        return "%s\nto restore that recovery point, run:\n  %s"
-                .formatted(e.getMessage(), advice.selecting("--to-time " + e.reached));
+        if (salvageable != null) {
+            problems.add(new RestoreProblem.NeedsSalvage(salvageable.backupId()));
+        } else if (alternative == null) {
+            problems.add(new RestoreProblem.NoIntactBackup());
+        }
+        return new Outcome(request.startId, /* restored= */ null, problems);
     }
 
     private BackupManifest read(String id) throws IOException {
@@ -150,19 +140,40 @@ public final class FallbackRestore {
         return true;
     }
 
-    private Outcome restore(BackupManifest backup, boolean salvages) throws IOException {
-        boolean isOlderBase = BackupId.isBase(backup.id()) && !backup.id().equals(request.startId);
-        long until =
-                Math.max(
-                        request.until.toEpochMilli(),
-                        isOlderBase ? BackupId.millisOf(request.startId) : 0);
-        return new Outcome(
-                backup.id(),
-                new Restore(source, backup, device, listener, request.deletions)
+    private Outcome execute(Plan plan, BackupManifest backup, boolean salvages) throws IOException {
+        List<RestoreProblem> problems = new ArrayList<>();
+        Restore.Result result =
+                new Restore(source, backup, device, listener, request.deletions, problems::add)
                         .run(
-                                until,
-                                isOlderBase ? request.startId : backup.id(),
+                                plan.untilMillis(),
+                                plan.isFallback() ? plan.requiredId() : backup.id(),
                                 corrupt,
-                                salvages));
+                                salvages);
+        BackupManifest restored = result.manifest();
+        restored.damages()
+                .forEach(reason -> problems.add(new RestoreProblem.CorruptSegment(reason)));
+        result.offlineReasons()
+                .forEach((id, reason) ->
+                        problems.add(new RestoreProblem.OfflinePartition(id, reason)));
+        if (request.salvages && !restored.damages().isEmpty()) {
+            problems.add(new RestoreProblem.UnacceptedLoss());
+        }
+        points.unknownLagIn(restored)
+                .map(reason ->
+                        new RestoreProblem.UnknownEarlyEnds(reason, /* isInLaterBackup= */ false))
+                .ifPresent(problems::add);
+        PartitionHeads heads = new PartitionHeads(restored);
+        for (int id : points.laggingIn(restored)) {
+            EarlyEndMarker.create(device, id);
+            problems.add(new RestoreProblem.EarlyEnd(id, heads.endOf(id)));
+        }
+        points.optionForMoreThan(restored)
+                .map(RestoreProblem.LongerEarlierPoint::new)
+                .ifPresent(problems::add);
+        if (request.deletions != LaterDeletions.NONE) {
+            points.laggingInNewest()
+                    .forEach(id -> problems.add(new RestoreProblem.LaggingErasures(id)));
+        }
+        return new Outcome(backup.id(), restored, problems);
     }
 }

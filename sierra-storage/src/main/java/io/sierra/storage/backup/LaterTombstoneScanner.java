@@ -9,6 +9,7 @@ import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.TombstoneSpool.Snapshot;
 import io.sierra.storage.backup.TombstoneSpool.Tombstone;
 import io.sierra.storage.backup.internal.LaterDeletions;
+import io.sierra.storage.backup.internal.RestoreProblem;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.erase.OrderFields;
@@ -29,6 +30,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +55,7 @@ final class LaterTombstoneScanner {
     private final BackupManifest manifest;
     private final BackupListener listener;
     private final TombstoneSpool spool;
+    private final Consumer<RestoreProblem> onProblem;
 
     /** Sequence of the last event in the restored backup, by partition id. */
     private final Map<Integer, Long> lastSequences = new HashMap<>();
@@ -117,8 +120,10 @@ final class LaterTombstoneScanner {
             BackupManifest manifest,
             BackupListener listener,
             LaterDeletions deletions,
-            TombstoneSpool spool)
+            TombstoneSpool spool,
+            Consumer<RestoreProblem> onProblem)
             throws IOException {
+        this.onProblem = onProblem;
         this.deletions = deletions;
         this.source = source;
         this.restored = BackupTarget.ofRestore(device);
@@ -134,7 +139,7 @@ final class LaterTombstoneScanner {
         for (String id : source.ids()) {
             // The deltas, or the next base, have the tombstones of a folded base.
             if (id.compareTo(manifest.id()) > 0 && !ids.contains(id) && !points.isFolded(id)) {
-                listener.damaged("the manifest of backup " + id + " is unreadable" + NOT_APPLIED);
+                reportUnreadable("the manifest of backup " + id + " is unreadable");
             }
         }
         ScanResult unfolded = new ScanResult();
@@ -149,9 +154,15 @@ final class LaterTombstoneScanner {
         }
         if (deletions != LaterDeletions.NONE && !previous.id().equals(manifest.id())) {
             points.unknownLagIn(previous)
-                    .ifPresent(problem ->
-                            listener.incomplete(problem + ": repeat the recent erasures"));
+                    .map(reason ->
+                            new RestoreProblem.UnknownEarlyEnds(
+                                    reason, /* isInLaterBackup= */ true))
+                    .ifPresent(onProblem);
         }
+    }
+
+    private void reportUnreadable(String reason) {
+        onProblem.accept(new RestoreProblem.UnreadableTombstones(reason + NOT_APPLIED));
     }
 
     private void collectFrom(BackupManifest later, BackupManifest previous) throws IOException {
@@ -171,7 +182,7 @@ final class LaterTombstoneScanner {
             points.scanChain(
                     previous.id(), BackupId.deltaOf(later.id()), sinkInto(theirs), problems::add);
         }
-        problems.forEach(problem -> listener.damaged(problem + NOT_APPLIED));
+        problems.forEach(this::reportUnreadable);
         scanDeltas(later, theirs);
         BackupManifest start = Objects.requireNonNullElse(chainStart, later);
         if (theirs.records.isEmpty()
@@ -230,11 +241,7 @@ final class LaterTombstoneScanner {
 
     /** Scans the deltas that no later base includes. */
     private void scanDeltas(BackupManifest base, ScanResult scanned) throws IOException {
-        points.scanUnfolded(
-                base.id(),
-                ids,
-                sinkInto(scanned),
-                problem -> listener.damaged(problem + NOT_APPLIED));
+        points.scanUnfolded(base.id(), ids, sinkInto(scanned), this::reportUnreadable);
     }
 
     private BackupSink sinkInto(ScanResult scanned) {

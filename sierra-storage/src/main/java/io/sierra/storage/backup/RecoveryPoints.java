@@ -61,6 +61,35 @@ public final class RecoveryPoints {
                         .formatted(target.device().describe(""), time.get()));
     }
 
+    /**
+     * A way to restore: a backup, and its deltas up to a time.
+     *
+     * @param requiredId the backup whose events the deltas must reach
+     */
+    record Plan(String backupId, long untilMillis, String requiredId) {
+        boolean isFallback() {
+            return !backupId.equals(requiredId);
+        }
+
+        /** Returns false for an older single backup, which no deltas continue. */
+        boolean mayReachRequest() {
+            return !isFallback() || BackupId.isBase(backupId);
+        }
+    }
+
+    /** Returns the plans for a backup and its deltas up to a time, in order of preference. */
+    List<Plan> plans(String startId, Instant until) throws IOException {
+        List<Plan> plans =
+                new ArrayList<>(List.of(new Plan(startId, until.toEpochMilli(), startId)));
+        for (String id : target.ids().reversed()) {
+            if (id.compareTo(startId) < 0) {
+                long required = BackupId.isValid(startId) ? BackupId.millisOf(startId) : 0;
+                plans.add(new Plan(id, Math.max(until.toEpochMilli(), required), startId));
+            }
+        }
+        return plans;
+    }
+
     /** Describes the range of the recovery points, unless the target has no deltas. */
     public Optional<String> range() throws IOException {
         List<String> bases = target.baseIds();

@@ -6,6 +6,7 @@ import io.sierra.storage.MetaFile;
 import io.sierra.storage.age.ClockWatch;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.internal.LaterDeletions;
+import io.sierra.storage.backup.internal.RestoreProblem;
 import io.sierra.storage.bucket.Reindex;
 import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.io.AtomicFile;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * Creates a store from a backup. Checksums are verified while the files are copied, and the indexes
@@ -42,6 +44,7 @@ public final class Restore {
     private final SegmentCopier copier;
     private final long nowNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
     private final LaterDeletions deletions;
+    private final Consumer<RestoreProblem> onProblem;
 
     /** Includes the deltas once they are applied. */
     private BackupManifest manifest;
@@ -58,7 +61,9 @@ public final class Restore {
             BackupManifest manifest,
             Device device,
             BackupListener listener,
-            LaterDeletions deletions) {
+            LaterDeletions deletions,
+            Consumer<RestoreProblem> onProblem) {
+        this.onProblem = onProblem;
         this.deletions = deletions;
         this.source = source;
         this.manifest = manifest;
@@ -123,8 +128,16 @@ public final class Restore {
             LaterDeletions deletions,
             Instant until)
             throws IOException {
+        Consumer<RestoreProblem> onProblem =
+                problem -> {
+                    if (problem instanceof RestoreProblem.UnreadableTombstones(String reason)) {
+                        listener.damaged(reason);
+                    } else if (problem instanceof RestoreProblem.UnknownEarlyEnds ends) {
+                        listener.incomplete(ends.reason());
+                    }
+                };
         try {
-            return new Restore(source, manifest, device, listener, deletions)
+            return new Restore(source, manifest, device, listener, deletions, onProblem)
                     .run(
                             until.toEpochMilli(),
                             manifest.id(),
@@ -381,7 +394,8 @@ public final class Restore {
 
     private void applyLaterErasures(TombstoneSpool spool) throws IOException {
         LaterTombstoneScanner later =
-                new LaterTombstoneScanner(source, device, manifest, listener, deletions, spool);
+                new LaterTombstoneScanner(
+                        source, device, manifest, listener, deletions, spool, onProblem);
         if (deletions != LaterDeletions.NONE && later.applyErasures(device, nowNanos)) {
             store = store.withAlso(Features.ERASURES); // the backup may predate all erasures
         }

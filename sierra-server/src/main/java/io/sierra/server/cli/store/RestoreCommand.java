@@ -10,12 +10,11 @@ import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.FallbackRestore;
 import io.sierra.storage.backup.RecoveryPoints;
-import io.sierra.storage.backup.Restore;
 import io.sierra.storage.backup.TargetLocation;
 import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.backup.internal.LaterDeletions;
-import io.sierra.storage.check.EarlyEndMarker;
+import io.sierra.storage.backup.internal.RestoreProblem;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -23,7 +22,8 @@ import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
-import java.util.Map;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -136,165 +136,116 @@ final class RestoreCommand extends StoreCommand {
                     "--undo-trims applies later erasures and --as-it-was does not: specify only"
                             + " one");
         }
-        LaterDeletions deletions =
-                skipLaterDeletions
-                        ? LaterDeletions.NONE
-                        : undoTrims || toTime != null
-                                ? LaterDeletions.ERASURES
-                                : LaterDeletions.ALL;
-        PrintWriter out = out();
-        PrintWriter err = err();
         Optional<Instant> time = Optional.ofNullable(toTime).map(this::parseTime);
-        Instant until = time.orElse(Instant.ofEpochMilli(backup == null ? Long.MAX_VALUE : 0));
         try (TargetLocation location =
                         TargetArgument.openPatiently(
-                                requireNonNull(target), this::inWorkingDirectory, err);
+                                requireNonNull(target), this::inWorkingDirectory, err());
                 BackupTarget backups = location.open()) {
-            RecoveryPoints points = new RecoveryPoints(backups);
-            String startId = backup == null ? points.startIdOf(time) : backup;
-            if (backup != null && (time.isPresent() || !backups.ids().contains(backup))) {
-                String end = backups.manifest(Optional.of(backup)).finishedAt();
-                if (time.isPresent() && Instant.parse(end).isAfter(until)) {
-                    throw wrongUsage("--to-time must not be before the end of --backup, " + end);
-                }
-            }
-            boolean isByTime = time.isPresent() || location.isContinuous();
-            BackupManifest manifest;
-            Path directory = dataDirectory();
-            boolean isIntact;
-            try (Device device = FallbackRestore.open(directory);
-                    BackupProgress progress =
-                            new BackupProgress(
-                                    err, progress(Progress.Unit.BYTES), ReadThrottle.UNLIMITED)) {
-                progress.listSkippedIn(directory.resolve(BackupDirectoryLayout.SKIPPED_DELETIONS));
-                Optional<Instant> newest =
-                        time.isPresent() || backup != null ? points.newest() : Optional.empty();
-                if (time.isPresent()) {
-                    newest.flatMap(RecoveryPoints::clockProblem).ifPresent(progress::incomplete);
-                }
-                FallbackRestore.Outcome outcome =
-                        new FallbackRestore(
-                                        backups,
-                                        new FallbackRestore.Request(
-                                                startId, until, deletions, salvages),
-                                        device,
-                                        progress)
-                                .run(new Variants(directory));
-                Restore.Result restored = outcome.result();
-                manifest = restored.manifest();
-                Map<Integer, String> offlineReasons = restored.offlineReasons();
-                IdFile.HISTORY.create(device);
-                if (isDrill) {
-                    RestoreDrillGuard.mark(device);
-                }
-                double seconds = progress.end();
-                BackupProgress.printConsistencyNote(manifest, out);
-                if (backups.isPartial(manifest)) {
-                    PartialStoreWarning.printForPartialBackup(manifest, err);
-                } else {
-                    PartialStoreWarning.printForBackup(manifest.store(), err);
-                }
-                manifest.damages().forEach(reason -> err.println("corrupt: " + reason));
-                offlineReasons.forEach((partition, reason) ->
-                        err.printf("partition %d is offline: %s%n", partition, reason));
-                if (salvages && !manifest.damages().isEmpty()) {
-                    err.println(
-                            "to list the lost events, run this command, and add --yes to bring"
-                                    + " their partitions online without them:\n"
-                                    + "  sierradb repair --accept-loss --dir "
-                                    + ShellWord.of(directory));
-                }
-                points.unknownLagIn(manifest).ifPresent(progress::incomplete);
-                for (int id : points.laggingIn(manifest)) {
-                    EarlyEndMarker.create(device, id);
-                    long end =
-                            manifest.partitions().stream()
-                                    .filter(partition -> partition.partitionId() == id)
-                                    .mapToLong(BackupManifest.PartitionEnd::events)
-                                    .sum();
-                    progress.incomplete(
-                            "partition %d ends early: the backup could not read its events from sequence %d on"
-                                    .formatted(id, end));
-                }
-                points.optionForMoreThan(manifest)
-                        .map(new Variants(Path.of(directory + "-earlier"))::selecting)
-                        .ifPresent(command ->
-                                progress.warning(
-                                        "an earlier recovery point has more events of a partition"
-                                                + " that ends early, but lacks the newer events of"
-                                                + " the other partitions; to restore it, run:\n  "
-                                                + command));
-                if (!skipLaterDeletions) {
-                    for (int id : points.laggingInNewest()) {
-                        progress.incomplete(
-                                "later erasures in partition %d may be missing, because the newest backup could not read all of that partition: repeat those erasures"
-                                        .formatted(id));
-                    }
-                }
-                if (time.isEmpty()
-                        && newest.filter(Instant.parse(manifest.finishedAt())::isBefore)
-                                .isPresent()) {
-                    err.printf(
-                            "note: --backup restores no deltas; without that option, the command"
-                                    + " restores the newest recovery point, %s%n",
-                            newest.get());
-                }
-                err.flush();
-                progress.printDeletions(out);
-                if (isByTime) {
-                    out.println("recovery point " + manifest.finishedAt());
-                }
-                out.printf(
-                        "restored backup %s to %s: %,d events, %,d bytes in %.1f s%n",
-                        outcome.startId(),
-                        directory,
-                        manifest.events(),
-                        manifest.lengthBytes(),
-                        seconds);
-                out.flush();
-                isIntact =
-                        !progress.isIncomplete()
-                                && offlineReasons.isEmpty()
-                                && manifest.damages().isEmpty();
-                // Damage to later backups may have hidden an erasure.
-                isIntact &= !isByTime || skipLaterDeletions || progress.corruptionCount() == 0;
-            }
-            DeadlineReport.print(directory, manifest.store(), out);
-            out.println(CONSUMER_ADVICE);
-            out.flush();
-            return isIntact ? 0 : 1;
+            return restore(
+                    backups, request(backups, time), time.isPresent() || location.isContinuous());
         }
     }
 
-    /** Formats this command with other options, for the advice after a failure. */
-    private final class Variants implements FallbackRestore.Advice {
-        private final Path directory;
-
-        Variants(Path directory) {
-            this.directory = directory;
+    private FallbackRestore.Request request(BackupTarget backups, Optional<Instant> time)
+            throws IOException {
+        Instant until = time.orElse(Instant.ofEpochMilli(backup == null ? Long.MAX_VALUE : 0));
+        if (backup != null && (time.isPresent() || !backups.ids().contains(backup))) {
+            String end = backups.manifest(Optional.of(backup)).finishedAt();
+            if (time.isPresent() && Instant.parse(end).isAfter(until)) {
+                throw wrongUsage("--to-time must not be before the end of --backup, " + end);
+            }
         }
+        LaterDeletions applied =
+                undoTrims || time.isPresent() ? LaterDeletions.ERASURES : LaterDeletions.ALL;
+        return new FallbackRestore.Request(
+                backup == null ? new RecoveryPoints(backups).startIdOf(time) : backup,
+                until,
+                skipLaterDeletions ? LaterDeletions.NONE : applied,
+                salvages);
+    }
 
-        @Override
-        public String selecting(String options) {
-            return command(" " + options + (salvages ? " --salvage" : ""));
+    private int restore(BackupTarget backups, FallbackRestore.Request request, boolean isByTime)
+            throws IOException, SettingsException {
+        PrintWriter out = out();
+        Path directory = dataDirectory();
+        RestoreReport report = report(directory, isByTime);
+        Optional<Instant> newest =
+                toTime != null || backup != null
+                        ? new RecoveryPoints(backups).newest()
+                        : Optional.empty();
+        List<RestoreProblem> problems = new ArrayList<>();
+        if (toTime != null) {
+            newest.flatMap(RecoveryPoints::clockProblem)
+                    .map(RestoreProblem.FutureRecoveryPoint::new)
+                    .ifPresent(problems::add);
         }
-
-        @Override
-        public String salvaging() {
-            return command(
-                    (backup == null ? "" : " --backup " + ShellWord.of(backup))
-                            + (toTime == null ? "" : " --to-time " + toTime)
-                            + " --salvage");
+        BackupManifest manifest;
+        int exitCode;
+        try (Device device = FallbackRestore.open(directory);
+                BackupProgress progress =
+                        new BackupProgress(
+                                err(), progress(Progress.Unit.BYTES), ReadThrottle.UNLIMITED)) {
+            progress.listSkippedIn(directory.resolve(BackupDirectoryLayout.SKIPPED_DELETIONS));
+            FallbackRestore.Outcome outcome =
+                    new FallbackRestore(backups, request, device, progress).run();
+            problems.addAll(0, outcome.problems());
+            manifest = outcome.restored();
+            if (manifest == null) {
+                throw report.failure(problems);
+            }
+            IdFile.HISTORY.create(device);
+            if (isDrill) {
+                RestoreDrillGuard.mark(device);
+            }
+            double seconds = progress.end();
+            printNotes(backups, manifest, newest);
+            exitCode = report.print(problems, err());
+            err().flush();
+            progress.printDeletions(out);
+            if (isByTime) {
+                out.println("recovery point " + manifest.finishedAt());
+            }
+            out.printf(
+                    "restored backup %s to %s: %,d events, %,d bytes in %.1f s%n",
+                    outcome.startId(),
+                    directory,
+                    manifest.events(),
+                    manifest.lengthBytes(),
+                    seconds);
+            out.flush();
         }
+        DeadlineReport.print(directory, manifest.store(), out);
+        out.println(CONSUMER_ADVICE);
+        out.flush();
+        return exitCode;
+    }
 
-        private String command(String options) {
-            return "sierradb restore "
-                    + ShellWord.of(requireNonNull(target))
-                    + options
-                    + (skipLaterDeletions ? " --as-it-was" : undoTrims ? " --undo-trims" : "")
-                    + (isDrill ? " --drill" : "")
-                    + " --dir "
-                    + ShellWord.of(directory);
+    private RestoreReport report(Path directory, boolean isByTime) {
+        return new RestoreReport(
+                requireNonNull(target),
+                directory,
+                (backup == null ? "" : " --backup " + ShellWord.of(backup))
+                        + (toTime == null ? "" : " --to-time " + toTime),
+                (skipLaterDeletions ? " --as-it-was" : undoTrims ? " --undo-trims" : "")
+                        + (isDrill ? " --drill" : ""),
+                salvages,
+                /* needsAllTombstones= */ isByTime && !skipLaterDeletions);
+    }
+
+    private void printNotes(BackupTarget backups, BackupManifest restored, Optional<Instant> newest)
+            throws IOException {
+        BackupProgress.printConsistencyNote(restored, out());
+        if (backups.isPartial(restored)) {
+            PartialStoreWarning.printForPartialBackup(restored, err());
+        } else {
+            PartialStoreWarning.printForBackup(restored.store(), err());
+        }
+        if (toTime == null
+                && newest.filter(Instant.parse(restored.finishedAt())::isBefore).isPresent()) {
+            err().printf(
+                            "note: --backup restores no deltas; without that option, the command"
+                                    + " restores the newest recovery point, %s%n",
+                            newest.get());
         }
     }
 }

@@ -56,6 +56,7 @@ final class BackupFaultsTest {
                     .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
     private static final Pattern POINT = Pattern.compile("(?m)^recovery point (\\S+Z)");
     private static final Pattern COMMAND = Pattern.compile("(?m)^  sierradb (.*)$");
+    private static final Pattern WARNING = Pattern.compile("(?m)^  (\\S+): .*WARNING");
     private static final Pattern LOST =
             Pattern.compile(
                     "accepted as lost: .*: partition (\\d+), sequences? (\\d+)(?: to (\\d+))?");
@@ -127,12 +128,13 @@ final class BackupFaultsTest {
     }
 
     private List<Event> withErasures(List<Event> events) {
-        return events.stream()
-                .map(event ->
-                        erased.contains(event.contents)
-                                ? new Event(event.partition, event.sequence, event.stream, "")
-                                : event)
-                .toList();
+        return events.stream().map(this::withErasure).toList();
+    }
+
+    private Event withErasure(Event event) {
+        return erased.contains(event.contents)
+                ? new Event(event.partition, event.sequence, event.stream, "")
+                : event;
     }
 
     private static Instant pointIn(CommandLineResult result) {
@@ -153,10 +155,7 @@ final class BackupFaultsTest {
 
         void append(String stream, int paddingBytes) throws IOException {
             String contents = "<" + appended++ + ">" + " ".repeat(paddingBytes);
-            String reply;
-            do { // small segments can roll faster than they are indexed
-                reply = client.call("EAPPEND", stream, "Changed", contents);
-            } while (reply.startsWith("-MAILBOXFULL"));
+            String reply = MailboxRetry.call(client, "EAPPEND", stream, "Changed", contents);
             assertThat(reply).doesNotStartWith("-");
         }
 
@@ -333,18 +332,22 @@ final class BackupFaultsTest {
             }
         }
         List<Event> restored = eventsIn("copy");
-        boolean mayLackErasures =
-                result.err().contains("are not applied\n") || result.out().contains("WARNING");
-        assertThat(mayLackErasures ? withErasures(restored) : restored)
+        List<String> named =
+                WARNING.matcher(result.out()).results().map(found -> found.group(1)).toList();
+        List<Event> excused =
+                restored.stream()
+                        .map(event -> named.contains(event.stream) ? withErasure(event) : event)
+                        .toList();
+        // The restore cannot name the streams of unreadable tombstones, and must fail instead.
+        boolean lacksTombstones = result.err().contains("any tombstones there are not applied");
+        assertThat(lacksTombstones ? withErasures(restored) : excused)
                 .as(context)
                 .isEqualTo(expected);
-        if (!point.equals(wanted)
-                || !advice.isEmpty()
-                || (!restored.equals(expected) && !result.out().contains("WARNING"))) {
+        if (!point.equals(wanted) || !advice.isEmpty() || lacksTombstones) {
             assertThat(result.exitCode()).as(context).isOne();
         }
         delete("copy");
-        return result.exitCode() == 0 && !mayLackErasures;
+        return result.exitCode() == 0 && named.isEmpty();
     }
 
     private void delete(String directory) throws IOException {

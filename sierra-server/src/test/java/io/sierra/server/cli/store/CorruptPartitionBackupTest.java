@@ -291,10 +291,7 @@ final class CorruptPartitionBackupTest {
         try (RealServer server = RealServer.with(STORE, home.resolve(directory));
                 RespClient client = new RespClient(server.address())) {
             for (String command : commands) {
-                String reply;
-                do { // small segments can roll faster than they are indexed
-                    reply = client.call(command.split(" ", -1));
-                } while (reply.startsWith("-MAILBOXFULL"));
+                String reply = MailboxRetry.call(client, command.split(" ", -1));
                 assertThat(reply).as(command).doesNotStartWith("-");
                 replies.add(reply);
             }
