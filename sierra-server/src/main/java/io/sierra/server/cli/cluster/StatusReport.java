@@ -77,6 +77,13 @@ final class StatusReport {
                 health.withFewCopies(),
                 StatusReport::idOf,
                 out);
+        long single = health.withFewCopies().stream().filter(it -> it.voters().size() == 1).count();
+        if (single > 0) {
+            out.printf(
+                    "  %d of these acknowledge appends with a single copy until other nodes have"
+                            + " caught up%n",
+                    single);
+        }
         list(
                 "leader keeps changing",
                 quorums.unsettled(health.restless(nowMillis)),

@@ -217,7 +217,16 @@ final class StatusCommandTest {
         CommandLineResult run = status();
 
         assertThat(run.exitCode()).isZero();
-        assertThat(run.out()).contains("\nfewer than 3 replicas: partition 0, 1, 2, 3, 4, 5\n");
+        assertThat(run.out())
+                .contains("\nfewer than 3 replicas: partition 0, 1, 2, 3, 4, 5\n")
+                .doesNotContain("single copy");
+    }
+
+    @Test
+    void status_partitionsWithOneVoter_warnOfTheSingleCopy() {
+        cluster.voters = List.of(0);
+
+        assertThat(status().out()).contains("6 of these acknowledge appends with a single copy");
     }
 
     @Test
