@@ -850,7 +850,7 @@ final class ContinuousBackupTest {
             Follower successor = new Follower(restored, /* takesOver= */ true);
             successor.run();
             restored.append(KEPT);
-            restored.erase(KEPT, 0, Long.MAX_VALUE);
+            restored.erase(KEPT, 0, restored.head(KEPT));
             successor.run();
 
             assertThat(stateAt(abandoned)).isEqualTo(withErasuresOf(restored, store.state()));

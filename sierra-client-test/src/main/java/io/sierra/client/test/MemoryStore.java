@@ -343,12 +343,16 @@ class MemoryStore {
         if (last.version() == lastVersion(stream, key)) {
             deadlines.remove(new StreamKey(stream, key));
         }
+        long endSequence =
+                lastVersion == Long.MAX_VALUE && !hasCheckpoints
+                        ? partitions.get(partitionOf(key)).end()
+                        : -1;
         MemoryEvent tombstone =
                 storeTombstone(
                         key,
                         id,
                         MemoryTombstone.EVENT_NAME,
-                        MemoryTombstone.payload(first, last, firstVersion));
+                        MemoryTombstone.payload(first, last, firstVersion, endSequence));
         return note(new MemoryTombstone(stream, first.version(), last.version(), tombstone));
     }
 

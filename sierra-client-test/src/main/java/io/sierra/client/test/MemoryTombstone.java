@@ -19,7 +19,7 @@ record MemoryTombstone(String stream, long firstVersion, long lastVersion, Memor
     static final String ERASED_NAME = "$erased";
 
     /** Returns the payload of a tombstone that erases {@code first} through {@code last}. */
-    static byte[] payload(MemoryEvent first, MemoryEvent last, long fromVersion) {
+    static byte[] payload(MemoryEvent first, MemoryEvent last, long fromVersion, long endSequence) {
         return text(
                 first.stream(),
                 first.key(),
@@ -27,7 +27,8 @@ record MemoryTombstone(String stream, long firstVersion, long lastVersion, Memor
                 last.version(),
                 first.sequence(),
                 last.sequence(),
-                optional("from_version", first.version() == 0 ? -1 : fromVersion));
+                optional("from_version", first.version() == 0 ? -1 : fromVersion)
+                        + optional("end_sequence", endSequence));
     }
 
     /**

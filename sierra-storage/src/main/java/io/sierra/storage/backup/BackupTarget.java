@@ -56,6 +56,7 @@ import org.jspecify.annotations.Nullable;
  * manifests/2026-11-21T17-13-01.042Z.lagging        the partitions that end early in a backup
  * manifests/2026-11-21T17-13-01.042Z.erasures       see {@link LaggingErasureFile}
  * manifests/5d0c….loss                              the first backup after an accepted data loss
+ * manifests/2026-11-21T….77d0….undone               see {@link UndoneErasures}
  * cold-segments                                     see {@link ColdCopyDevice}
  * LOCK                                              excludes other processes
  * </pre>
@@ -65,7 +66,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BackupTarget implements AutoCloseable {
 
-    private static final String MANIFESTS = "manifests";
+    static final String MANIFESTS = "manifests";
     private static final String MANIFEST_SUFFIX = ".json";
     private static final String PARTIAL_SUFFIX = ".partial";
     private static final String LAGGING_SUFFIX = ".lagging";

@@ -94,7 +94,12 @@ final class ChainStarter {
             if (start == null) {
                 throw new IOException("another backup has started a new base");
             }
-            return writer.finish(start);
+            Backup.Result base = writer.finish(start);
+            if (previous != null && (!reusesFiles || rereads || !BackupId.isBase(previous.id()))) {
+                UndoneErasures.recordAndReport(
+                        target, base.manifest(), history, start.lagging(), listener);
+            }
+            return base;
         } catch (IOException | RuntimeException e) {
             target.removeUnreferencedFiles();
             throw e;

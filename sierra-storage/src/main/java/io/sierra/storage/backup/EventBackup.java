@@ -266,6 +266,10 @@ public final class EventBackup {
             String id = target.nextId(start);
             Backup.Result result =
                     writer.finish(id, requiredSettings(), clock, cut.isOfOneInstant(), lagging());
+            if (rereads) {
+                UndoneErasures.recordAndReport(
+                        target, result.manifest(), store.storeId(), lagging(), listener);
+            }
             target.markLagging(id, lagging());
             LaggingErasureFile.write(target.device(), id, erasures.drain());
             target.write(result.manifest());

@@ -28,15 +28,6 @@ final class LaggingErasureFile {
     /** Returns the erasures as delta records, or none if the file is absent or corrupt. */
     static ByteBuffer read(Device target, String backupId, Consumer<String> problems)
             throws IOException {
-        String path = pathOf(backupId);
-        try {
-            if (target.exists(path)) {
-                return ObjectChecksum.verified(
-                        path, AtomicFile.read(target, path), target.describe(path));
-            }
-        } catch (DamagedTargetException e) {
-            problems.accept(String.valueOf(e.getMessage()));
-        }
-        return ByteBuffer.allocate(0);
+        return ObjectChecksum.readIfIntact(target, pathOf(backupId), problems);
     }
 }

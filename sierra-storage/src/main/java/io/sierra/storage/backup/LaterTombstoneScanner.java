@@ -22,6 +22,7 @@ import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -42,7 +43,8 @@ import org.jspecify.annotations.Nullable;
  * versions that are different events in this history, or were never erased in it. So only backups
  * that continue the restored backup count: they must have the last event of each of its partitions
  * or, if that event has expired, the latest one before it. Of a store that took the target over,
- * the erasures of the {@link SharedHistory} count too.
+ * the erasures of the {@link SharedHistory} count too, and so do its erasures without a last
+ * version.
  */
 final class LaterTombstoneScanner {
     private static final String NOT_APPLIED = "; any tombstones there are not applied";
@@ -144,6 +146,10 @@ final class LaterTombstoneScanner {
         }
         ScanResult unfolded = new ScanResult();
         scanDeltas(manifest, unfolded);
+        for (UndoneErasures.Tombstone undone :
+                new UndoneErasures(source, this::reportUnreadable).pendingIn(manifest, restored)) {
+            spool.add(unfolded.records, Tombstone.FOREIGN, undone.covered(), undone.payload());
+        }
         spool.accept(unfolded.records);
         BackupManifest previous = manifest;
         for (BackupManifest later : contents.readable()) {
@@ -222,16 +228,34 @@ final class LaterTombstoneScanner {
                     new SharedHistory(
                             restored.device(), manifest, source, base, points.laggingIn(base));
         }
-        Erasure part = shared.sharedPartOf(erasure);
+        int id = erasure.partitionId();
+        long end = lastSequences.getOrDefault(id, -1L) + 1;
+        boolean mayCoverLost =
+                tombstone.isOpenEnded() && !shared.includes(id, tombstone.sequence());
+        boolean hasDiverged = !shared.includes(id, end - 1);
+        if (!hasDiverged) {
+            end = Math.min(end, tombstone.covered().lastSequence() + 1);
+        }
+        // Only the clocks order the events of two histories.
+        Instant erasedAt = Instant.EPOCH.plusNanos(erasure.timeNanos());
+        boolean coversAll =
+                mayCoverLost
+                        && (!hasDiverged || erasedAt.isAfter(Instant.parse(manifest.finishedAt())));
+        Erasure part = coversAll ? erasure.before(end) : shared.sharedPartOf(erasure);
         if (part != null) {
             spool.add(
                     erasures,
                     Tombstone.FOREIGN,
                     part,
                     OrderFields.writeErasure(
-                            part, tombstone.key(), /* user= */ null, part.firstVersion()));
+                            part,
+                            tombstone.key(),
+                            /* user= */ null,
+                            tombstone.covered().firstVersion(),
+                            coversAll ? end : -1));
         }
-        if (shared.isUndecided(erasure) || !tombstone.isStartKnown()) {
+        if (!coversAll
+                && (mayCoverLost || shared.isUndecided(erasure) || !tombstone.isStartKnown())) {
             listener.skipped(
                     erasure.streamId()
                             + ": erased after a takeover; WARNING: the erasure may cover more of"
@@ -306,7 +330,8 @@ final class LaterTombstoneScanner {
                     event.metadata());
         }
         if (Erasure.isOrder(partitionId, stored.partitionKey(), event)) {
-            Erasure erasure = Erasure.parse(partitionId, 0, 0, 0, event.payload());
+            long nanos = TimeUnit.MILLISECONDS.toNanos(event.timestampMillis());
+            Erasure erasure = Erasure.parse(partitionId, 0, 0, nanos, event.payload());
             if (erasure != null && !(isRestored && erasure.expiry() != null)) {
                 addTombstone(scanned, stored.sequence(), erasure, event.payload());
             }
@@ -499,7 +524,7 @@ final class LaterTombstoneScanner {
                 spool.erasureShards(),
                 tombstone -> {
                     if (tombstone.erasure().expiry() == null && distinct.add(tombstone)) {
-                        erasures.add(tombstone.erasure().withNumber(distinct.size()));
+                        erasures.add(tombstone.covered().withNumber(distinct.size()));
                     }
                 },
                 _ -> {});

@@ -1,7 +1,11 @@
 package io.sierra.storage.backup;
 
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Device;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /** The checksum at the end of an object with delta records, which also covers the key. */
@@ -32,5 +36,18 @@ final class ObjectChecksum {
             throw new DamagedTargetException(description + " is corrupt: checksum mismatch");
         }
         return contents.limit(end);
+    }
+
+    /** Returns the contents of a file, or no bytes if the file is absent or corrupt. */
+    static ByteBuffer readIfIntact(Device target, String path, Consumer<String> problems)
+            throws IOException {
+        try {
+            if (target.exists(path)) {
+                return verified(path, AtomicFile.read(target, path), target.describe(path));
+            }
+        } catch (DamagedTargetException e) {
+            problems.accept(String.valueOf(e.getMessage()));
+        }
+        return ByteBuffer.allocate(0);
     }
 }

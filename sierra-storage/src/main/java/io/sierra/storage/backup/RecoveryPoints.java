@@ -188,7 +188,7 @@ public final class RecoveryPoints {
         return Optional.empty();
     }
 
-    private Optional<DeltaHeader> entryOf(String id) throws IOException {
+    Optional<DeltaHeader> entryOf(String id) throws IOException {
         return BackupId.isBase(id) ? log.headerIfIntact(BackupId.deltaOf(id)) : Optional.empty();
     }
 
@@ -211,6 +211,7 @@ public final class RecoveryPoints {
     /** Reads all deltas, and returns the first problem after each base. */
     public List<String> verify() throws IOException {
         List<String> problems = new ArrayList<>();
+        new UndoneErasures(target, problems::add).verify();
         List<String> bases = target.baseIds();
         for (int i = 0; i < bases.size(); i++) {
             long until =

@@ -138,6 +138,10 @@ final class SharedHistory {
         return page.fingerprints.position((int) (sequence % PAGE_EVENTS) * Long.BYTES);
     }
 
+    boolean includes(int partitionId, long sequence) {
+        return sequence < sharedEnds[partitionId];
+    }
+
     /** Returns the part of an erasure that covers shared events, or null if there is none. */
     @Nullable Erasure sharedPartOf(Erasure erasure) {
         long end = sharedEnds[erasure.partitionId()];

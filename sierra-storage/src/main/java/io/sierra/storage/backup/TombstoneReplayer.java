@@ -357,13 +357,15 @@ final class TombstoneReplayer {
     }
 
     private void erase(EventStore store, Tombstone tombstone) throws IOException {
-        Erasure erasure = tombstone.erasure();
+        Erasure erasure = tombstone.covered();
         int id = erasure.partitionId();
         if (isOffline(store, id, erasure.streamId() + ": erasure from corrupt parts")) {
             return;
         }
         long lastVersion = erasure.lastVersion();
-        if (tombstone.sequence() == Tombstone.FOREIGN) { // later versions are other events here
+        // Later versions are other events here, or were appended during the erasure.
+        if ((tombstone.sequence() == Tombstone.FOREIGN || tombstone.isOpenEnded())
+                && erasure.lastSequence() < ends[id]) {
             lastVersion =
                     Math.min(
                             lastVersion,

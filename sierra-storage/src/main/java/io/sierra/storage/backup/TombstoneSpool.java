@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -42,16 +43,22 @@ final class TombstoneSpool implements Closeable {
      * A tombstone with its stream's key, which a prefix does not use.
      *
      * @param erasure includes the trimmed events that an erasure requested
+     * @param covered also includes the lost events that an erasure requested
      * @param isStartKnown false for an erasure of an older release, which may have requested more
      */
     record Tombstone(
             long sequence,
             Erasure erasure,
+            Erasure covered,
             PartitionKey key,
             TrimTombstoneMetadata details,
             boolean isStartKnown) {
         /** Takes the place of the sequence in an erasure from another history. */
         static final long FOREIGN = Long.MAX_VALUE - 1;
+
+        boolean isOpenEnded() {
+            return covered.lastVersion() == Long.MAX_VALUE;
+        }
 
         RestoredStream stream() {
             return new RestoredStream(erasure.partitionId(), erasure.streamId(), key);
@@ -131,7 +138,9 @@ final class TombstoneSpool implements Closeable {
     void add(Selection selection, long sequence, Erasure erasure, byte[] payload)
             throws IOException {
         erasures += erasure.expiry() == null ? 1 : 0;
-        append(selection, erasure.streamId(), erasure.partitionId(), sequence, payload);
+        ByteBuffer body = ByteBuffer.allocate(Long.BYTES + payload.length);
+        body.putLong(TimeUnit.NANOSECONDS.toMillis(erasure.timeNanos())).put(payload);
+        append(selection, erasure.streamId(), erasure.partitionId(), sequence, body.array());
     }
 
     void add(Selection selection, Snapshot snapshot) throws IOException {
@@ -262,18 +271,23 @@ final class TombstoneSpool implements Closeable {
         return new Snapshot(new RestoredStream(partitionId, id, key), kind);
     }
 
-    private static Tombstone tombstone(int partitionId, long sequence, byte[] payload)
+    private static Tombstone tombstone(int partitionId, long sequence, byte[] body)
             throws IOException {
-        Erasure erasure = Objects.requireNonNull(Erasure.parse(partitionId, 0, 0, 0, payload));
+        long nanos = TimeUnit.MILLISECONDS.toNanos(ByteBuffer.wrap(body).getLong());
+        byte[] payload = Arrays.copyOfRange(body, Long.BYTES, body.length);
+        Erasure erasure = Objects.requireNonNull(Erasure.parse(partitionId, 0, 0, nanos, payload));
+        Erasure covered =
+                erasure.expiry() == null ? OrderFields.includingLost(erasure, payload) : erasure;
         boolean isPrefix = erasure.expiry() instanceof Expiry.Prefix;
         PartitionKey key = isPrefix ? Erasure.keyOf(partitionId) : Erasure.keyIn(payload);
         long from = erasure.expiry() == null ? OrderFields.fromVersionIn(payload) : -1;
         return new Tombstone(
                 sequence,
                 OrderFields.asRequested(erasure, payload),
+                covered,
                 key,
                 TrimTombstoneMetadata.parse(payload),
-                from >= 0);
+                from >= 0 || covered.lastVersion() == Long.MAX_VALUE);
     }
 
     @Override

@@ -26,6 +26,7 @@ public final class OrderFields {
     static final String FIRST_SEQUENCE = "first_sequence";
     static final String LAST_SEQUENCE = "last_sequence";
     private static final String FROM_VERSION = "from_version";
+    private static final String END_SEQUENCE = "end_sequence";
     private static final String ALL = "all";
     private static final String SNAPSHOTS_END = "snapshots_end";
     private static final String PREFIX = "prefix";
@@ -55,19 +56,41 @@ public final class OrderFields {
             PartitionKey key,
             @Nullable String user,
             TrimTombstoneMetadata details) {
-        return write(tombstone, key, user, details, /* fromVersion= */ -1);
+        return write(tombstone, key, user, details, /* fromVersion= */ -1, /* endSequence= */ -1);
     }
 
-    /** Encodes an erasure that also covers the trimmed events from {@code fromVersion} on. */
+    /**
+     * Encodes an erasure that also covers the trimmed events from {@code fromVersion} on.
+     *
+     * @param endSequence the end of the partition if the erasure has no last version, otherwise -1
+     */
     @Internal
     public static byte[] writeErasure(
-            Erasure tombstone, PartitionKey key, @Nullable String user, long fromVersion) {
+            Erasure tombstone,
+            PartitionKey key,
+            @Nullable String user,
+            long fromVersion,
+            long endSequence) {
         return write(
                 tombstone,
                 key,
                 user,
                 TrimTombstoneMetadata.NONE,
-                tombstone.firstVersion() == 0 ? -1 : fromVersion);
+                tombstone.firstVersion() == 0 ? -1 : fromVersion,
+                endSequence);
+    }
+
+    /** Like {@link #asRequested}, but an erasure without a last version also covers lost events. */
+    @Internal
+    public static Erasure includingLost(Erasure erasure, byte[] payload) throws IOException {
+        OrderFields fields = read(payload);
+        return fields.values.containsKey(END_SEQUENCE)
+                ? widened(
+                        erasure,
+                        Math.max(0, fromVersionIn(payload)),
+                        Long.MAX_VALUE,
+                        fields.number(END_SEQUENCE) - 1)
+                : asRequested(erasure, payload);
     }
 
     /**
@@ -87,16 +110,21 @@ public final class OrderFields {
         long from = erasure.expiry() == null ? fromVersionIn(payload) : -1;
         return from < 0 || from >= erasure.firstVersion()
                 ? erasure
-                : new Erasure(
-                        erasure.partitionId(),
-                        erasure.number(),
-                        erasure.segmentNumber(),
-                        erasure.timeNanos(),
-                        erasure.streamId(),
-                        from,
-                        erasure.lastVersion(),
-                        /* firstSequence= */ 0,
-                        erasure.lastSequence());
+                : widened(erasure, from, erasure.lastVersion(), erasure.lastSequence());
+    }
+
+    private static Erasure widened(
+            Erasure erasure, long from, long lastVersion, long lastSequence) {
+        return new Erasure(
+                erasure.partitionId(),
+                erasure.number(),
+                erasure.segmentNumber(),
+                erasure.timeNanos(),
+                erasure.streamId(),
+                from,
+                lastVersion,
+                /* firstSequence= */ 0,
+                lastSequence);
     }
 
     private static byte[] write(
@@ -104,7 +132,8 @@ public final class OrderFields {
             PartitionKey key,
             @Nullable String user,
             TrimTombstoneMetadata details,
-            long fromVersion) {
+            long fromVersion,
+            long endSequence) {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         try (JsonGenerator json = JSON.createGenerator(text)) {
             json.writeStartObject();
@@ -128,6 +157,9 @@ public final class OrderFields {
             }
             if (fromVersion >= 0) {
                 json.writeNumberField(FROM_VERSION, fromVersion);
+            }
+            if (endSequence >= 0) {
+                json.writeNumberField(END_SEQUENCE, endSequence);
             }
             details.write(json);
             if (user != null) {

@@ -60,7 +60,8 @@ public record EraseOrder(
                 : of(
                         erasure,
                         id,
-                        OrderFields.writeErasure(erasure, partitionKey, user, firstVersion));
+                        OrderFields.writeErasure(
+                                erasure, partitionKey, user, firstVersion, /* endSequence= */ -1));
     }
 
     /**
@@ -99,7 +100,8 @@ public record EraseOrder(
                             erasure == null ? watermark : erasure.firstSequence(),
                             watermark - 1);
         }
-        return of(erasure, id, OrderFields.writeErasure(erasure, key, user, firstVersion));
+        long end = lastVersion == Long.MAX_VALUE ? watermark : -1;
+        return of(erasure, id, OrderFields.writeErasure(erasure, key, user, firstVersion, end));
     }
 
     /** Describes the events that currently exist in a version range; null if there are none. */
@@ -159,7 +161,9 @@ public record EraseOrder(
         return of(erasure, id, OrderFields.write(erasure, key, user, details));
     }
 
-    private static EraseOrder of(Erasure erasure, @Nullable EventId id, byte[] payload) {
+    /** Wraps the encoded payload of a tombstone. */
+    @Internal
+    public static EraseOrder of(Erasure erasure, @Nullable EventId id, byte[] payload) {
         NewEvent event =
                 new NewEvent(
                         Erasure.STREAM,

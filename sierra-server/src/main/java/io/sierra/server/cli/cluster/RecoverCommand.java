@@ -5,6 +5,9 @@ import io.sierra.cluster.SingleNodeRecovery.Partition;
 import io.sierra.server.cli.store.StoreCommand;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
+import io.sierra.storage.backup.internal.IdFile;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -50,6 +53,9 @@ public final class RecoverCommand extends StoreCommand {
                 out().println("nothing was changed");
                 out().flush();
                 return 1;
+            }
+            try (Device device = FileDevice.open(directory)) {
+                IdFile.HISTORY.create(device);
             }
             recovery.leaveCluster();
         }
@@ -97,6 +103,7 @@ public final class RecoverCommand extends StoreCommand {
         out.println(
                 "Recovery permanently discards all later events that only the other nodes had, even"
                         + " acknowledged events.");
+        out.println(RecoverPartitionsCommand.ERASURES_AND_BACKUPS);
         out.println(
                 "To keep the data of all surviving nodes, use `sierradb cluster recover-partitions`"
                         + " instead.");

@@ -34,6 +34,17 @@ import picocli.CommandLine.Option;
 final class RecoverPartitionsCommand extends RemoteCommand {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
+    static final String ERASURES_AND_BACKUPS =
+            """
+            A recovery can undo acknowledged erasures, so that erased data is readable again.
+            A backup may have the lost events. To compare, first restore a copy:
+              sierradb restore TARGET --drill --dir DIRECTORY
+            Such a backup stops after the recovery, until you take its target over:
+              sierradb backup TARGET --address HOST:PORT --take-over
+            The takeover lists the erasures to repeat. Also repeat all erasures that no backup has.
+            Backups with --dir need a new target instead, and list no erasures.\
+            """;
+
     @Option(
             names = "--lost",
             split = ",",
@@ -53,6 +64,10 @@ final class RecoverPartitionsCommand extends RemoteCommand {
     public Integer call() throws IOException {
         List<Outcome> plan = send("PLAN");
         print(plan);
+        if (count(plan, "recover") > 0) {
+            out().println(ERASURES_AND_BACKUPS);
+            out().flush();
+        }
         boolean isWanted = !dryRun && count(plan, "recover") > 0;
         if (!isWanted || !(yes || Confirmation.ask(out()))) {
             out().println("nothing was changed");

@@ -1,21 +1,25 @@
 package io.sierra.server.commands.events;
 
-import io.sierra.protocol.event.NewEvent;
+import io.sierra.cluster.Node;
 import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
 import io.sierra.server.groups.PositionStreams;
+import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.deadline.internal.PendingDeadline;
 import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.OrderFields;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.PartitionFailedException;
+import io.sierra.storage.read.PartitionLoadingException;
+import io.sierra.storage.read.internal.CheckpointStreamNaming;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -44,12 +48,26 @@ public final class EraseCommand implements ServerCommand {
                 client,
                 (reader, partitionId, watermark, user) -> {
                     EraseOrder tombstone = factory.make(reader, partitionId, watermark, user);
+                    if (tombstone == null
+                            && last == Long.MAX_VALUE
+                            && mayHaveLostEvents(client.node())) {
+                        tombstone =
+                                factory.forLostEvents(client.node(), partitionId, watermark, user);
+                    }
                     erasesDeadline.set(
                             tombstone != null
                                     && factory.coversDeadline(tombstone, reader, watermark));
                     return tombstone;
                 },
                 (stored, out) -> order.write(stored, erasesDeadline.get(), out));
+    }
+
+    /** A cluster node does not know whether another node was restored or repaired. */
+    private static boolean mayHaveLostEvents(Node node) throws IOException {
+        Path directory = Path.of(node.status().directory());
+        return node.clusterStatus() != null
+                || IdFile.HISTORY.of(directory).isPresent()
+                || IdFile.LOSS.of(directory).isPresent();
     }
 
     record EraseTombstoneFactory(StreamOrder order, long first, long last)
@@ -76,7 +94,7 @@ public final class EraseCommand implements ServerCommand {
                             order.key(),
                             watermark,
                             first,
-                            Math.min(last, positions - 1),
+                            positions == Long.MAX_VALUE ? last : Math.min(last, positions - 1),
                             order.id(),
                             user);
             return tombstone != null
@@ -113,18 +131,57 @@ public final class EraseCommand implements ServerCommand {
             if (first >= end || last < end - 1) {
                 return null;
             }
-            byte[] payload =
-                    Erasure.payload(stream, key, end, end - 1, watermark, watermark - 1, user);
-            NewEvent event =
-                    new NewEvent(
-                            Erasure.STREAM,
-                            Erasure.EVENT_NAME.getBytes(StandardCharsets.UTF_8),
-                            order.id(),
-                            ExpectedVersion.any(),
-                            NewEvent.NOW,
-                            payload,
-                            /* metadata= */ new byte[0]);
-            return new EraseOrder(end, end - 1, Erasure.keyOf(partitionId), event);
+            return empty(end, partitionId, watermark, user);
+        }
+
+        /** Returns a tombstone with an empty range, for events that only a backup may have. */
+        @Nullable EraseOrder forLostEvents(Node node, int partitionId, long watermark, String user)
+                throws IOException {
+            StreamId stream = order.streamId();
+            EventReader reader = node.reader();
+            boolean hasOtherKey =
+                    reader.streamVersion(stream, order.key(), watermark) < 0
+                            && existsIn(node, partitionId, watermark);
+            EraseOrder tombstone = empty(/* endVersion= */ 1, partitionId, watermark, user);
+            return hasOtherKey
+                            || CheckpointStreamNaming.contains(stream.toString())
+                            || coversDeadline(tombstone, reader, watermark)
+                    ? null
+                    : tombstone;
+        }
+
+        private boolean existsIn(Node node, int partitionId, long watermark) throws IOException {
+            long[] watermarks = new long[node.partitioning().partitionCount()];
+            watermarks[partitionId] = watermark;
+            try {
+                return node.reader().hasStream(order.streamId(), watermarks);
+            } catch (PartitionLoadingException | PartitionFailedException e) {
+                if (node.failureOf(partitionId) != null) {
+                    throw e;
+                }
+                return false; // only other partitions are unavailable
+            }
+        }
+
+        private EraseOrder empty(long endVersion, int partitionId, long watermark, String user) {
+            Erasure erasure =
+                    new Erasure(
+                            partitionId,
+                            0,
+                            0,
+                            0,
+                            order.streamId(),
+                            endVersion,
+                            endVersion - 1,
+                            watermark,
+                            watermark - 1);
+            // An import would apply a from_version of 0 to the stream's next event.
+            long from = first == 0 ? -1 : first;
+            long end = last == Long.MAX_VALUE ? watermark : -1;
+            return EraseOrder.of(
+                    erasure,
+                    order.id(),
+                    OrderFields.writeErasure(erasure, order.key(), user, from, end));
         }
     }
 }

@@ -165,12 +165,12 @@ final class BackupFaultsTest {
             }
         }
 
-        void trimAndErase(String stream, int keep) throws IOException {
+        void trimAndErase(String stream, int keep, String last) throws IOException {
             eventsOf(server.node().reader()).stream()
                     .filter(event -> event.stream.equals(stream))
                     .forEach(event -> erased.add(event.contents));
             assertThat(client.call("ETRIM", stream, "KEEP", "" + keep)).doesNotStartWith("-");
-            assertThat(client.call("EERASE", stream, "-", "+")).doesNotStartWith("-");
+            assertThat(client.call("EERASE", stream, "-", last)).doesNotStartWith("-");
         }
 
         CommandLineResult tryBackup(String target, String options) {
@@ -197,6 +197,7 @@ final class BackupFaultsTest {
     private Instant buildTarget() throws IOException {
         Instant fork;
         Instant abandoned;
+        String lostEvent;
         try (Store old = new Store("old")) {
             for (String person : List.of("ada", "ada", "bob", "bob", "eve", "eve", "joe")) {
                 old.append(person, 0);
@@ -207,20 +208,23 @@ final class BackupFaultsTest {
             old.backUp(" --fold-bytes 1");
             old.appendToAll(100);
             fork = old.backUp("");
+            lostEvent = "<" + appended + ">";
+            old.append("eve", 0);
             old.append("bob", 0); // has the version of an event that the other history erases
             old.appendToAll(100);
             abandoned = old.backUp("");
-            old.trimAndErase("ada", 0);
+            old.trimAndErase("ada", 0, "+");
             old.backUp("");
         }
         assertThat(run("restore target --dir new --to-time " + fork).exitCode()).isZero();
         try (Store successor = new Store("new")) {
             successor.append("bob", 0);
             successor.backUp(" --take-over");
-            successor.trimAndErase("bob", 1);
+            successor.trimAndErase("bob", 1, "2");
             successor.appendToAll(100);
             successor.backUp(" --fold-bytes 1");
-            successor.trimAndErase("eve", 1);
+            successor.trimAndErase("eve", 1, "+");
+            erased.add(lostEvent);
             successor.backUp("");
             successor.appendToAll(100);
             successor.backUp("");

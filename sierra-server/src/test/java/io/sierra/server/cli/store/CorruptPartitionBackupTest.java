@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -220,6 +221,133 @@ final class CorruptPartitionBackupTest {
         assertThat(stateOf("live").toString()).contains("later").doesNotContain("secret");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", "--take-over"})
+    void erasureUpToTheEnd_coversEventsWhoseVersionsAreLost(String option) throws IOException {
+        call(
+                "live",
+                "EAPPEND ada E secret",
+                "EAPPEND joe E j0",
+                "EAPPEND ada E " + LOST,
+                "EAPPEND bob E " + LOST,
+                "EAPPEND joe E " + LOST,
+                "EAPPEND eve E e0");
+        String before = selectorOf(backUp(0, option));
+        corrupt();
+        run(0, "repair --accept-loss --yes --dir live");
+        call(
+                "live",
+                "EERASE ada - +",
+                "EERASE bob - +",
+                "EERASE joe 1 +",
+                "EERASE eve - + PARTITION_KEY 7e124fe8-fe28-5398-bb95-53973100148f",
+                "EAPPEND bob E later");
+        backUp(0, "");
+
+        assertThat(stateOf(restore(0, before)).toString())
+                .contains("\nj0\r", "\ne0\r")
+                .doesNotContain("<lost>", "secret");
+        assertThat(stateOf(restore(0, "")))
+                .isEqualTo(stateOf("live"))
+                .anyMatch(reply -> reply.contains("later"));
+    }
+
+    @Test
+    void erasureUpToTheEnd_afterATakeover_coversOnlyEarlierEventsOfTheOldStore()
+            throws IOException {
+        call("live", "EAPPEND ada E secret", "EAPPEND eve E secret", "EERASE eve - +");
+        String fork = selectorOf(backUp(0, "--take-over"));
+        call("live", "EAPPEND ada E secret", "EAPPEND bob E secret", "EAPPEND eve E returned");
+        String abandoned = selectorOf(backUp(0, ""));
+        replaceLiveWith(restore(0, fork));
+        call("live", "EERASE ada - +", "EERASE bob - +");
+
+        assertThat(backUp(0, "--take-over").err()).isEmpty();
+
+        assertThat(stateOf(restore(0, abandoned)).toString())
+                .contains("returned")
+                .doesNotContain("secret");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "--fold-bytes=1"})
+    void takeover_listsUndoneErasures_whichRestoresApplyWithoutTheOlderBackups(String fold)
+            throws IOException {
+        call(
+                "live",
+                "EAPPEND ada E secret",
+                "EAPPEND bob E secret",
+                "EAPPEND eve E kept",
+                "EAPPEND eve E secret");
+        backUp(0, "--take-over");
+        String survivor = restore(0, "");
+        call(
+                "live",
+                "EAPPEND ada E lost",
+                "EERASE ada - +",
+                "EERASE bob - +",
+                "ETRIM bob ALL",
+                "EERASE eve 1 1");
+        backUp(0, fold);
+        List<Path> older = files("target/manifests", ".json");
+        replaceLiveWith(survivor);
+        call("live", "EAPPEND ada E newer", "EAPPEND bob E later");
+
+        String[] commands = erasuresIn(backUp(0, "--take-over"));
+
+        assertThat(commands).hasSize(3);
+        for (Path manifest : older) {
+            Files.delete(manifest);
+        }
+        call("live", "EAPPEND joe E j0");
+        backUp(0, "--fold-bytes=1");
+        assertThat(stateOf(restore(0, "")).toString())
+                .contains("kept", "newer", "later")
+                .doesNotContain("secret");
+        replaceLiveWith(restore(0, "--as-it-was"));
+        assertThat(erasuresIn(backUp(0, "--take-over"))).isEqualTo(commands);
+        call("live", commands);
+        backUp(0, "");
+        assertThat(stateOf("live").toString())
+                .contains("kept", "newer", "later")
+                .doesNotContain("secret");
+        assertThat(stateOf(restore(0, ""))).isEqualTo(stateOf("live"));
+
+        Files.writeString(files("target", ".undone").getLast(), "?");
+        assertThat(run(1, "restore target --dir last").err()).contains(".undone");
+        run(1, "backup --verify target");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "--take-over"})
+    void lostTombstone_staysAppliedInTheBackup(String option) throws IOException {
+        call("live", "EAPPEND ada E secret", "EERASE ada - +", "EAPPEND ada E later");
+        backUp(0, option);
+        corrupt("first_version");
+        run(0, "repair --accept-loss --yes --dir live");
+
+        String[] commands = erasuresIn(backUp(0, ""));
+
+        assertThat(commands).hasSize(1);
+        assertThat(stateOf(restore(0, "")).toString()).contains("later").doesNotContain("secret");
+        call("live", commands);
+        assertThat(stateOf("live").toString()).contains("later").doesNotContain("secret");
+    }
+
+    private static String[] erasuresIn(CommandLineResult backup) {
+        assertThat(backup.err()).doesNotContain("cannot check");
+        return backup.err()
+                .lines()
+                .filter(line -> line.startsWith("  EERASE "))
+                .map(String::strip)
+                .toArray(String[]::new);
+    }
+
+    private void replaceLiveWith(String directory) throws IOException {
+        Files.move(home.resolve("live"), home.resolve("replaced" + copies++));
+        Files.move(home.resolve(directory), home.resolve("live"));
+    }
+
     /** 0.5.0 reads manifests up to version 5, and entries with an upper-case kind. */
     @ParameterizedTest
     @ValueSource(strings = {"", "--take-over"})
@@ -300,12 +428,16 @@ final class CorruptPartitionBackupTest {
     }
 
     private void corrupt() throws IOException {
+        corrupt("<lost>");
+    }
+
+    private void corrupt(String text) throws IOException {
         // The server may have stopped before it indexed a sealed segment.
         run(0, "reindex --dir live");
         for (Path file : files("live", "data.evts")) {
             Files.writeString(
                     file,
-                    Files.readString(file, ISO_8859_1).replace("<lost>", "<LOST>"),
+                    Files.readString(file, ISO_8859_1).replace(text, text.toUpperCase(Locale.ROOT)),
                     ISO_8859_1);
         }
     }

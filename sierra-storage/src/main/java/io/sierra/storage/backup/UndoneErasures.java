@@ -1,0 +1,440 @@
+package io.sierra.storage.backup;
+
+import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.OrderFields;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.segment.DamagedRange;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameWalk;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.agrona.collections.LongHashSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The erasures that a target holds, but whose events are readable in the store that took the target
+ * over. The takeover saves them in a file that outlives the older backups, and that applies to all
+ * recovery points until the next takeover. The first backup after an accepted loss does the same,
+ * because the lost events may include tombstones.
+ */
+final class UndoneErasures {
+    private static final String SUFFIX = ".undone";
+
+    record Tombstone(Erasure covered, PartitionKey key) {
+        byte[] payload() {
+            return OrderFields.writeErasure(
+                    covered, key, /* user= */ null, covered.firstVersion(), /* endSequence= */ -1);
+        }
+
+        private Tombstone upTo(Event last) {
+            return new Tombstone(
+                    new Erasure(
+                            covered.partitionId(),
+                            0,
+                            0,
+                            covered.timeNanos(),
+                            covered.streamId(),
+                            covered.firstVersion(),
+                            last.version,
+                            covered.firstSequence(),
+                            last.position.sequence),
+                    key);
+        }
+    }
+
+    private record Position(int partitionId, long sequence) {}
+
+    /**
+     * An event of a segment or a delta. If it is the tombstone of an erasure, it has that erasure.
+     */
+    private record Event(
+            Position position,
+            RestoredStream stream,
+            long version,
+            EventId id,
+            long nanos,
+            boolean isReadable,
+            @Nullable Tombstone erasure) {
+        long fingerprint() {
+            return 31 * id.mostSignificantBits() + id.leastSignificantBits();
+        }
+
+        boolean isIn(Erasure range) {
+            return range.firstVersion() <= version
+                    && version <= range.lastVersion()
+                    && range.firstSequence() <= position.sequence
+                    && position.sequence <= range.lastSequence();
+        }
+    }
+
+    private interface Visitor {
+        void visit(Event event) throws IOException;
+    }
+
+    private final BackupTarget target;
+    private final RecoveryPoints points;
+    private final Consumer<String> problems;
+
+    /** The erasures that the store may lack. */
+    private final Map<RestoredStream, List<Tombstone>> candidates = new HashMap<>();
+
+    /** The streams of the candidates that have events in the store. */
+    private final Set<RestoredStream> nonEmpty = new HashSet<>();
+
+    UndoneErasures(BackupTarget target, Consumer<String> problems) {
+        this.target = target;
+        this.points = new RecoveryPoints(target);
+        this.problems = problems;
+    }
+
+    /**
+     * Runs before the manifest of the new base is written, so an interrupted takeover repeats it.
+     */
+    static void recordAndReport(
+            BackupTarget target,
+            BackupManifest base,
+            UUID history,
+            Set<Integer> lagging,
+            BackupListener listener)
+            throws IOException {
+        Set<String> problems = new LinkedHashSet<>(target.contents().problems());
+        UndoneErasures search = new UndoneErasures(target, problems::add);
+        List<Tombstone> undone = search.findIn(base);
+        if (!undone.isEmpty() || !search.fileNames().isEmpty()) {
+            search.save(base.id() + "." + history + SUFFIX, undone);
+        }
+        List<String> commands =
+                undone.stream()
+                        .map(search::commandFor)
+                        .filter(line -> !line.isEmpty())
+                        .distinct()
+                        .toList();
+        if (!commands.isEmpty()) {
+            listener.warning(
+                    "WARNING: the server lacks erasures that the target holds, so erased data is"
+                        + " readable again. Restores apply these erasures. To repeat them on the"
+                        + " server, run in redis-cli:\n"
+                        + "  "
+                            + String.join("\n  ", commands));
+        }
+        search.candidates.keySet().stream()
+                .map(RestoredStream::partitionId)
+                .filter(lagging::contains)
+                .forEach(id -> problems.add("partition %d is unreadable".formatted(id)));
+        problems.forEach(problem ->
+                listener.warning(
+                        "cannot check that the server has all erasures of the target, so repeat the"
+                                + " recent erasures: "
+                                + problem));
+    }
+
+    /** Returns the saved erasures that the store had not repeated at a restored recovery point. */
+    Set<Tombstone> pendingIn(BackupManifest point, BackupTarget restored) throws IOException {
+        load(point.id());
+        Set<Tombstone> pending = new LinkedHashSet<>();
+        if (!candidates.isEmpty()) {
+            scan(
+                    restored,
+                    point.mapSegments(point::inStore),
+                    event -> pending.addAll(covering(event)),
+                    _ -> {});
+        }
+        return pending;
+    }
+
+    /** Returns the undone erasures, each limited to the events that both histories share. */
+    private List<Tombstone> findIn(BackupManifest base) throws IOException {
+        List<BackupManifest> earlier = target.contents().readable();
+        if (earlier.isEmpty()) {
+            return List.of();
+        }
+        LongHashSet known = new LongHashSet();
+        scan(
+                target,
+                base,
+                event -> {
+                    if (event.erasure != null) {
+                        known.add(event.fingerprint());
+                    }
+                },
+                problems);
+        load(earlier.getLast().id());
+        scanBefore(
+                base,
+                earlier,
+                event -> {
+                    if (event.erasure != null && known.add(event.fingerprint())) {
+                        addCandidate(event.erasure);
+                    }
+                });
+        Map<Position, Event> readable = new LinkedHashMap<>();
+        if (!candidates.isEmpty()) {
+            scan(
+                    target,
+                    base,
+                    event -> {
+                        if (candidates.containsKey(event.stream)) {
+                            nonEmpty.add(event.stream);
+                        }
+                        if (!covering(event).isEmpty()) {
+                            readable.put(event.position, event);
+                        }
+                    },
+                    problems);
+        }
+        return readable.isEmpty() ? List.of() : limitToShared(readable, base, earlier);
+    }
+
+    private List<Tombstone> limitToShared(
+            Map<Position, Event> readable, BackupManifest base, List<BackupManifest> earlier)
+            throws IOException {
+        Map<Position, EventId> earlierIds = new HashMap<>();
+        scanBefore(
+                base,
+                earlier,
+                event -> {
+                    if (readable.containsKey(event.position)) {
+                        earlierIds.putIfAbsent(event.position, event.id);
+                    }
+                });
+        Map<Tombstone, Tombstone> shared = new LinkedHashMap<>();
+        for (Event event : readable.values()) {
+            EventId earlierId = earlierIds.get(event.position); // absent after a trim
+            for (Tombstone tombstone : covering(event)) {
+                if (earlierId == null
+                        ? event.nanos <= tombstone.covered.timeNanos()
+                        : earlierId.equals(event.id)) {
+                    shared.put(tombstone, tombstone.upTo(event));
+                }
+            }
+        }
+        return List.copyOf(shared.values());
+    }
+
+    private static @Nullable Tombstone erasureIn(int partitionId, long nanos, byte[] payload)
+            throws IOException {
+        Erasure erasure = Erasure.parse(partitionId, 0, 0, nanos, payload);
+        return erasure == null || erasure.expiry() != null
+                ? null
+                : new Tombstone(
+                        OrderFields.includingLost(erasure, payload), Erasure.keyIn(payload));
+    }
+
+    private void addCandidate(Tombstone tombstone) {
+        var stream =
+                new RestoredStream(
+                        tombstone.covered.partitionId(),
+                        tombstone.covered.streamId(),
+                        tombstone.key);
+        candidates.computeIfAbsent(stream, _ -> new ArrayList<>()).add(tombstone);
+    }
+
+    private List<Tombstone> covering(Event event) {
+        List<Tombstone> ofStream = event.isReadable ? candidates.get(event.stream) : null;
+        return ofStream == null
+                ? List.of()
+                : ofStream.stream().filter(tombstone -> event.isIn(tombstone.covered)).toList();
+    }
+
+    /**
+     * Returns an empty string for records that the server erases with the events of their stream.
+     */
+    private String commandFor(Tombstone tombstone) {
+        StreamId stream = tombstone.covered.streamId();
+        String range = tombstone.covered.firstVersion() + " " + tombstone.covered.lastVersion();
+        if (stream.toString().startsWith(Deadline.PREFIX)) {
+            RestoredStream owner =
+                    new RestoredStream(
+                            tombstone.covered.partitionId(),
+                            Deadline.streamOf(stream),
+                            tombstone.key);
+            if (!candidates.containsKey(owner) || nonEmpty.contains(owner)) {
+                return "";
+            }
+            stream = owner.id();
+            range = "- +";
+        }
+        return "EERASE %s %s PARTITION_KEY %s".formatted(quoted(stream), range, tombstone.key);
+    }
+
+    /** Quotes a stream id for the prompt of redis-cli. */
+    private static String quoted(StreamId stream) {
+        if (stream.toString().matches("[\\w.:@~/-]+")) {
+            return stream.toString();
+        }
+        StringBuilder text = new StringBuilder("\"");
+        for (byte next : stream.utf8()) {
+            boolean isPlain = next >= ' ' && next <= '~' && next != '"' && next != '\\';
+            text.append(isPlain ? Character.toString(next) : "\\x%02x".formatted(next));
+        }
+        return text + "\"";
+    }
+
+    /** Scans the backups and their deltas, back to the newest backup in which no partition lags. */
+    private void scanBefore(BackupManifest base, List<BackupManifest> backups, Visitor visitor)
+            throws IOException {
+        BackupSink deltas =
+                new BackupSink() {
+                    @Override
+                    public void add(
+                            int partitionId, List<EventBackup.Event> transaction, long[] nanos)
+                            throws IOException {
+                        for (EventBackup.Event event : transaction) {
+                            visitor.visit(eventOf(partitionId, event));
+                        }
+                    }
+
+                    @Override
+                    public void recordTombstone(int partitionId, EventBackup.Event tombstone)
+                            throws IOException {
+                        visitor.visit(eventOf(partitionId, tombstone));
+                    }
+                };
+        List<String> ids =
+                Stream.concat(backups.stream(), Stream.of(base)).map(BackupManifest::id).toList();
+        for (BackupManifest backup : backups.reversed()) {
+            scan(target, backup, visitor, problems);
+            points.scanUnfolded(backup.id(), ids, deltas, problems);
+            if (!backup.lags()) {
+                return;
+            }
+        }
+    }
+
+    private static void scan(
+            BackupTarget holder, BackupManifest backup, Visitor visitor, Consumer<String> problems)
+            throws IOException {
+        for (SegmentCopy copy : backup.segments()) {
+            if (copy.file().isEmpty() || holder.lengthOf(copy.file()) < 0) {
+                problems.accept(holder.describe(copy) + " is missing");
+                continue;
+            }
+            try (FrameWalk frames = holder.walkRemains(copy, backup.idOf(copy))) {
+                while (frames.next()) {
+                    DamagedRange damage = frames.damage();
+                    if (damage != null) {
+                        problems.accept(damage.problem());
+                        continue;
+                    }
+                    FrameReader frame = frames.frame();
+                    while (frame.kind().hasEvents() && frame.nextEvent()) {
+                        if (!frame.isExpired()) {
+                            visitor.visit(eventOf(frame));
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    private static Event eventOf(FrameReader frame) throws IOException {
+        int id = frame.partitionId();
+        boolean isTombstone =
+                frame.hasStreamId(Erasure.STREAM.utf8())
+                        && frame.hasPartitionKey(Erasure.keyOf(id));
+        return new Event(
+                new Position(id, frame.partitionSequence()),
+                new RestoredStream(id, frame.streamId(), frame.partitionKey()),
+                frame.streamVersion(),
+                new EventId(
+                        frame.eventIdMostSignificantBits(), frame.eventIdLeastSignificantBits()),
+                frame.timestampNanos(),
+                !frame.isErased(),
+                isTombstone ? erasureIn(id, frame.timestampNanos(), frame.payloadBytes()) : null);
+    }
+
+    private static Event eventOf(int id, EventBackup.Event stored) throws IOException {
+        long nanos = TimeUnit.MILLISECONDS.toNanos(stored.event().timestampMillis());
+        boolean isTombstone = Erasure.isOrder(id, stored.partitionKey(), stored.event());
+        return new Event(
+                new Position(id, stored.sequence()),
+                new RestoredStream(id, stored.event().streamId(), stored.partitionKey()),
+                stored.streamVersion(),
+                stored.id(),
+                nanos,
+                !stored.isErased(),
+                isTombstone ? erasureIn(id, nanos, stored.event().payload()) : null);
+    }
+
+    /** Reports the corrupt files. */
+    void verify() throws IOException {
+        for (String name : fileNames()) {
+            var _ = read(name);
+        }
+    }
+
+    private ByteBuffer read(String name) throws IOException {
+        return ObjectChecksum.readIfIntact(
+                target.device(), BackupTarget.MANIFESTS + "/" + name, problems);
+    }
+
+    private List<String> fileNames() throws IOException {
+        return target.device().list(BackupTarget.MANIFESTS).stream()
+                .filter(name -> name.endsWith(SUFFIX))
+                .toList();
+    }
+
+    private void save(String name, List<Tombstone> undone) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        DataOutputStream out = new DataOutputStream(bytes);
+        for (Tombstone tombstone : undone) {
+            byte[] payload = tombstone.payload();
+            out.writeInt(tombstone.covered.partitionId());
+            out.writeLong(tombstone.covered.timeNanos());
+            out.writeInt(payload.length);
+            out.write(payload);
+        }
+        String path = BackupTarget.MANIFESTS + "/" + name;
+        AtomicFile.write(
+                target.device(),
+                path,
+                ObjectChecksum.append(
+                        path, ByteBuffer.allocate(0), ByteBuffer.wrap(bytes.toByteArray())));
+    }
+
+    /** Adds the erasures of the last takeover up to a backup to the candidates. */
+    private void load(String backupId) throws IOException {
+        List<String> names = fileNames();
+        if (names.isEmpty()) {
+            return;
+        }
+        // A takeover by an older release writes no file.
+        String suffix =
+                points.entryOf(backupId).map(entry -> entry.history() + SUFFIX).orElse(SUFFIX);
+        for (String name : names.reversed()) {
+            if (name.endsWith(suffix)
+                    && (name.startsWith(backupId + ".") || name.compareTo(backupId) < 0)) {
+                ByteBuffer in = read(name);
+                while (in.hasRemaining()) {
+                    addCandidate(
+                            Objects.requireNonNull(
+                                    erasureIn(
+                                            in.getInt(),
+                                            in.getLong(),
+                                            DeltaRecords.bytes(in, in.getInt()))));
+                }
+                return;
+            }
+        }
+    }
+}
