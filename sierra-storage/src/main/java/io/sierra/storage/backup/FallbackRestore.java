@@ -7,6 +7,7 @@ import io.sierra.storage.backup.RecoveryPoints.Plan;
 import io.sierra.storage.backup.internal.LaterDeletions;
 import io.sierra.storage.backup.internal.RestoreProblem;
 import io.sierra.storage.check.EarlyEndMarker;
+import io.sierra.storage.check.PendingCut;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.UnreachableException;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Executes the first plan for a recovery point whose files are intact. */
@@ -166,6 +168,15 @@ public final class FallbackRestore {
         for (int id : points.laggingIn(restored)) {
             EarlyEndMarker.create(device, id);
             problems.add(new RestoreProblem.EarlyEnd(id, heads.endOf(id)));
+        }
+        Map<Integer, Long> ends = new TreeMap<>();
+        points.laggingIn(restored).forEach(id -> ends.put(id, heads.endOf(id)));
+        if (points.unknownLagIn(restored).isPresent()) {
+            restored.partitions()
+                    .forEach(each -> ends.put(each.partitionId(), heads.endOf(each.partitionId())));
+        }
+        if (!ends.isEmpty()) {
+            var _ = PendingCut.create(device, ends);
         }
         points.optionForMoreThan(restored)
                 .map(RestoreProblem.LongerEarlierPoint::new)

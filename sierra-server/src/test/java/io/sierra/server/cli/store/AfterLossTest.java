@@ -48,7 +48,7 @@ final class AfterLossTest {
     private static final int CONSUMERS = 4;
     private static final int NODES = 4;
     private static final Pattern COMMAND = Pattern.compile("(?m)^  sierradb (.*)$");
-    private static final Pattern ERASURE = Pattern.compile("(?m)\\b(EERASE person-.*)$");
+    private static final Pattern ERASURE = Pattern.compile("(?m)\\b(EERASE .?person-.*)$");
     private static final Pattern RESTART =
             Pattern.compile("blocked: restart node ([\\d, ]+), which");
 
@@ -91,7 +91,7 @@ final class AfterLossTest {
             takeOverBackup();
             Set<String> fresh = append("new", 4); // more than were lost
             for (int i = 0; i < STREAMS; i++) {
-                call("ELATER order-" + i + " +1ms Due due-" + i);
+                call("ELATER +1s order-" + i + " Due due-" + i);
                 fresh.add("due-" + i);
             }
             startProcessors(application, CONSUMERS / 2, CONSUMERS);
@@ -190,7 +190,7 @@ final class AfterLossTest {
         append("early", 1);
         for (int i = 0; i < STREAMS; i++) {
             call("EAPPEND person-" + i + " Named secret");
-            call("ELATER order-" + i + " +1h Due");
+            call("ELATER +1h order-" + i + " Due");
         }
         call("EERASE person-0 - +"); // the first erasure needs all nodes
         assertThat(tool("backup target --take-over " + address()).exitCode()).isZero();
@@ -227,7 +227,7 @@ final class AfterLossTest {
         CommandLineResult result = tool("backup target --take-over " + address());
         assertThat(result.out()).as("%s", result).contains("recovery point");
         for (var erasure : ERASURE.matcher(result.out() + result.err()).results().toList()) {
-            call(erasure.group(1));
+            call(erasure.group(1).replace("\"", ""));
         }
     }
 
@@ -274,6 +274,9 @@ final class AfterLossTest {
                 if (!reply.isError()) {
                     return reply;
                 }
+                assertThat(reply.text())
+                        .as(line)
+                        .matches("(TRYAGAIN|CLUSTERDOWN|TIMEOUT|INVALIDARG .*until) .*");
                 assertThat(attempt).as("%s: %s", line, reply).isLessThan(300);
                 Thread.sleep(100);
             }
