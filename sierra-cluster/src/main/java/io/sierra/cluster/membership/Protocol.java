@@ -1,5 +1,6 @@
 package io.sierra.cluster.membership;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.Features;
 import java.util.Set;
 
@@ -22,6 +23,7 @@ import java.util.Set;
  *         deadlines
  *       8 a stored agreement on the version; ordinary streams with the prefix of deadlines
  *       9 rejected events, filter rollbacks and several prefixes in the state of consumer groups
+ *      10 the state of a consumer group as a snapshot and changes; replication of accepted losses
  * </pre>
  *
  * <p>A message or replicated record newer than version 1 must wait until {@link
@@ -97,6 +99,9 @@ public record Protocol(int newest, int oldest) {
 
     /** First version that reads a consumer group's state from a snapshot and its changes. */
     static final int WITH_GROUP_CHANGES = 10;
+
+    /** First version in which replicas store an accepted loss that another replica sends. */
+    @Internal public static final int WITH_LOST_RUNS = 10;
 
     /** The range that this release supports. */
     public static final Protocol OWN = new Protocol(10, 1);

@@ -40,6 +40,11 @@ final class DivergenceDetector {
         divergedMembers.clear();
     }
 
+    /** Ends a conflict, because a quorum has preferred the local log. */
+    void onElected() {
+        search = null;
+    }
+
     /** Handles entries that do not chain to the local log, although the terms match. */
     void onBrokenChain() {
         search = new LogDivergenceSearch(state.promised(), /* index= */ 1);
@@ -76,6 +81,9 @@ final class DivergenceDetector {
         }
         search = null; // a new leader may have a different log
         long different = differenceIn(append.previous(), append.entries());
+        if (different == 0 && skipsEntriesOf(append)) {
+            different = state.settledIndex();
+        }
         if (different > 0) {
             search = new LogDivergenceSearch(append.term(), different);
         }
@@ -84,7 +92,7 @@ final class DivergenceDetector {
 
     /** Returns an index at which the entries contradict the committed local log; 0 if none does. */
     long differenceIn(LogPoint previous, List<ReplicaLog.Entry> entries) {
-        long settled = settledIndex();
+        long settled = state.settledIndex();
         long index = previous.index();
         if (differs(index, previous.term(), settled)) {
             return index;
@@ -93,7 +101,7 @@ final class DivergenceDetector {
             ReplicaLog.Entry entry = entries.get(i);
             // Logs may diverge inside an expired range, where the hash chain cannot reveal it (X5).
             index = Math.min(index + entry.span(), settled);
-            if (differs(index, entry.term(), settled)) {
+            if (!entry.isLost() && differs(index, entry.term(), settled)) {
                 return index;
             }
         }
@@ -101,22 +109,33 @@ final class DivergenceDetector {
     }
 
     /**
-     * Returns the last index that can never be replaced. A run of expired entries was necessarily
-     * committed, even if the commit index is still lower (rule X5).
+     * Returns true if a local lost run covers indexes that the leader has yet to commit in its own
+     * term. An acknowledgment would count a copy that does not exist (rule L4).
      */
-    private long settledIndex() {
-        return Math.max(state.commitIndex(), log.lastGoneIndex());
+    private boolean skipsEntriesOf(Message.Append append) {
+        long settled = state.settledIndex();
+        LogPoint previous = append.previous();
+        if (append.watermark() >= settled || previous.index() > settled) {
+            return false;
+        }
+        List<ReplicaLog.Entry> covered =
+                DurableState.upTo(settled, previous.index(), append.entries());
+        long term = covered.isEmpty() ? previous.term() : covered.getLast().term();
+        return term == append.term() && log.isLost(settled);
     }
 
     /**
-     * Returns true if the committed entry at {@code index} certainly has a different term. Needs no
-     * disk read, because a new leader's first entry has a higher term than all earlier entries.
+     * Returns true if the committed entry at {@code index} certainly has a different term. A match
+     * needs no disk read, because a new leader's first entry has a higher term than all earlier
+     * entries.
      */
     private boolean differs(long index, long term, long settled) {
         if (index > settled || term < 0) {
             return false;
         }
         long known = log.knownTermAt(index);
-        return known < 0 ? term > log.termAt(settled) : term != known;
+        return known < 0
+                ? term > log.termAt(settled) && !log.isLost(settled)
+                : term != known && !log.isLost(index);
     }
 }

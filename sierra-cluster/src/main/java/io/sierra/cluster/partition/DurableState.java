@@ -65,6 +65,14 @@ final class DurableState {
         }
     }
 
+    /**
+     * Returns the last index that can never be replaced. A run of expired or lost entries counts as
+     * committed, even if the commit index is still lower (rules X5, L1).
+     */
+    long settledIndex() {
+        return Math.max(commitIndex, log.lastGoneIndex());
+    }
+
     /** Returns true if the log's last CONFIG entry is committed. */
     boolean isConfigurationCommitted() {
         return commitIndex >= log.configurationIndex();
@@ -78,11 +86,11 @@ final class DurableState {
     }
 
     /**
-     * Returns true if the log contains the entry. Up to the commit index, every acceptable leader
+     * Returns true if the log contains the entry. Up to the settled index, every acceptable leader
      * has the same entries (rule A3).
      */
     boolean contains(LogPoint point) {
-        return point.index() <= commitIndex
+        return point.index() <= settledIndex()
                 || (point.index() <= log.end().index()
                         && log.termAt(point.index()) == point.term());
     }
@@ -98,8 +106,12 @@ final class DurableState {
             ReplicaLog.Entry entry = entries.get(i);
             long before = matched;
             long lastOfEntry = before + entry.span();
-            matched = Math.clamp(commitIndex, before, lastOfEntry);
-            while (matched < Math.min(lastOfEntry, last)
+            matched = Math.clamp(settledIndex(), before, lastOfEntry);
+            if (entry.isLost()) {
+                matched = lastKept(matched, lastOfEntry, entries.subList(i, entries.size()));
+            }
+            while (!entry.isLost()
+                    && matched < Math.min(lastOfEntry, last)
                     && log.termAt(matched + 1) == entry.term()) {
                 matched++;
             }
@@ -111,7 +123,32 @@ final class DurableState {
         return matched;
     }
 
-    /** Drops the leading indexes of an expired range, which the local log already has (rule X5). */
+    /** Returns the last local entry that provably belongs to the first entry, a lost run (L3). */
+    private long lastKept(long settled, long lastOfRun, List<ReplicaLog.Entry> entries) {
+        if (log.hasEndOf(entries.getFirst())) {
+            return lastOfRun;
+        }
+        if (entries.size() > 1) {
+            for (long index = Math.min(lastOfRun, log.end().index()); index > settled; index--) {
+                if (log.termAt(index) == entries.get(1).term()) {
+                    return index; // the same leader wrote the entry after the run
+                }
+            }
+        }
+        return settled;
+    }
+
+    /** Returns those of the entries after {@code previousIndex} that start up to an index. */
+    static List<ReplicaLog.Entry> upTo(
+            long index, long previousIndex, List<ReplicaLog.Entry> entries) {
+        int count = 0;
+        for (long end = previousIndex; end < index && count < entries.size(); count++) {
+            end += entries.get(count).span();
+        }
+        return entries.subList(0, count);
+    }
+
+    /** Drops the leading indexes of a run, which the local log already has (rule X5). */
     private static List<ReplicaLog.Entry> dropPrefix(List<ReplicaLog.Entry> entries, long indexes) {
         if (indexes == 0) {
             return entries;

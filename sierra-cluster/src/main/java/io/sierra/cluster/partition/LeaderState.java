@@ -53,6 +53,7 @@ final class LeaderState implements ReplicaRole {
 
     static final class MemberProgress {
         final Member member;
+        final LostRunRelay relay = new LostRunRelay();
 
         /** Index up to which the member's durable log equals the leader's. */
         long match;
@@ -62,6 +63,9 @@ final class LeaderState implements ReplicaRole {
 
         /** Index of the entry to be sent next; runs ahead of {@link #match}. */
         long next;
+
+        /** The last index of the member's log, matching or not; -1 until its first ACK. */
+        long last = -1;
 
         long sentCommitIndex = -1;
 
@@ -105,6 +109,11 @@ final class LeaderState implements ReplicaRole {
         private long windowBytes = FIRST_WINDOW_BYTES;
 
         private record InFlightBatch(long lastIndex, long bytes) {}
+
+        /** Returns true if this member may have the next entry that another member lacks (L2). */
+        boolean mayBeAheadOf(MemberProgress other) {
+            return last < 0 || next > other.next || (last >= other.next && last > other.last);
+        }
 
         /** Records that the member is sent a message in the given heartbeat round. */
         void onRoundSent(long round, long nowMillis) {

@@ -30,13 +30,14 @@ final class LogDivergenceSearch {
         compare(index, append.previous().term(), log);
         for (ReplicaLog.Entry entry : append.entries()) {
             index += entry.span(); // an expired range spans several indexes (X5)
-            compare(index, entry.term(), log);
+            compare(index, entry.isLost() ? -1 : entry.term(), log);
         }
     }
 
     private void compare(long index, long leadersTermThere, ReplicaLog log) {
         if (index > same && index < different) {
-            if (log.termAt(index) == leadersTermThere) {
+            // A lost entry has no term. It counts as different, so that the report omits no event.
+            if (leadersTermThere >= 0 && log.termAt(index) == leadersTermThere) {
                 same = index;
             } else {
                 different = index;

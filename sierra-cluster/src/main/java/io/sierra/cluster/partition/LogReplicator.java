@@ -8,6 +8,11 @@ final class LogReplicator {
     /** Maximum consecutive batches to one member, because reading the log delays other members. */
     private static final int MESSAGES_AT_ONCE = 3;
 
+    /**
+     * Election timeouts for which a lost run waits for a silent member that may have its events.
+     */
+    private static final int DONOR_ELECTIONS = 4;
+
     private final Member self;
     private final ReplicaLog log;
     private final ReplicaActions actions;
@@ -170,6 +175,9 @@ final class LogReplicator {
                 mayTakeEntries(leading, progress)
                         ? log.entriesFrom(progress.next, progress.isProbing)
                         : List.of();
+        if (!entries.isEmpty() && entries.getFirst().isLost()) {
+            entries = replaceLostRun(leading, progress, entries);
+        }
         // An APPEND after index 0 matches every log, and commits or acknowledges nothing (A10).
         long previous =
                 !entries.isEmpty() || log.isTermAtHand(progress.next - 1) ? progress.next - 1 : 0;
@@ -192,6 +200,36 @@ final class LogReplicator {
                         new LogPoint(log.termAt(previous), previous),
                         entries,
                         isReplaced(progress) ? Message.Append.FORGOTTEN : state.commitIndex()));
+    }
+
+    /** Returns what to send instead of entries that start with a lost run; may be none (L2). */
+    private List<ReplicaLog.Entry> replaceLostRun(
+            LeaderState leading, MemberProgress progress, List<ReplicaLog.Entry> own) {
+        List<ReplicaLog.Entry> entries = own;
+        if (progress.next <= state.commitIndex() && !own.getFirst().hasGuessedEnd()) {
+            long since = clock.now() - DONOR_ELECTIONS * clock.times().election();
+            List<MemberProgress> donors =
+                    leading.members().stream()
+                            .filter(it -> !it.isSilentSince(since) && it.mayBeAheadOf(progress))
+                            .toList();
+            Message.Fetch fetch = new Message.Fetch(state.promised(), progress.next - 1);
+            entries = progress.relay.replace(own, fetch, donors, actions);
+        }
+        entries = log.toSend(entries);
+        if (entries.isEmpty()) {
+            progress.throttledUntil = clock.now() + clock.times().heartbeat();
+        }
+        return entries;
+    }
+
+    /** Passes a donor's entries on to the members that wait for them (rule L2). */
+    void onFetched(LeaderState leading, Member from, Message.Fetched fetched) {
+        MemberProgress donor = leading.of(from);
+        for (MemberProgress progress : leading.members()) {
+            if (donor != null && progress.relay.onFetched(donor, fetched)) {
+                progress.throttledUntil = clock.now();
+            }
+        }
     }
 
     /** Returns true if the member is not yet a voter. The size check is a fast path. */
@@ -224,6 +262,7 @@ final class LogReplicator {
             return false;
         }
         progress.onEchoed(ack.round(), clock.now());
+        progress.last = ack.last();
         if (ack.ok()) {
             assert ack.match() <= log.end().index()
                     : "A5: a follower acknowledged past the end of the log";

@@ -629,6 +629,11 @@ public final class PartitionReplica {
             return;
         }
         List<ReplicaLog.Entry> entries = log.entriesFrom(fetch.from() + 1);
+        // A leader passes the entries on without comparing them, so they must be committed (L2).
+        entries =
+                from.equals(leader)
+                        ? DurableState.upTo(state.commitIndex(), fetch.from(), entries)
+                        : log.toSend(entries);
         LogPoint previous = new LogPoint(log.termAt(fetch.from()), fetch.from());
         boolean isLast = DurableState.lastIndexOf(fetch.from(), entries) >= log.end().index();
         actions.send(from, new Message.Fetched(fetch.term(), previous, entries, isLast));
@@ -636,10 +641,21 @@ public final class PartitionReplica {
 
     /** Stores the entries that this candidate fetched, with their original terms (rule E7). */
     private void onFetched(Member from, Message.Fetched fetched) {
+        if (role instanceof LeaderState leading && fetched.term() == state.promised()) {
+            replicator.onFetched(leading, from, fetched);
+        }
         if (!(role instanceof ReplicaRole.Candidate candidate)
                 || fetched.term() != state.promised()
-                || !from.equals(candidate.donor)
-                || !state.contains(fetched.previous())) {
+                || !from.equals(candidate.donor)) {
+            return;
+        }
+        boolean meetsLoss = fetched.entries().isEmpty() || fetched.entries().getFirst().isLost();
+        if (meetsLoss && yields < MAX_YIELDS) {
+            yields++; // another voter can lead without a fetch, and find an intact copy (L2)
+            follow(null, 2 * electionTimeout());
+            return;
+        }
+        if (!state.contains(fetched.previous())) {
             return;
         }
         if (divergence.differenceIn(fetched.previous(), fetched.entries()) > 0) {
@@ -799,6 +815,7 @@ public final class PartitionReplica {
         leader = self;
         isLeaderSilent = false;
         leaderCommitIndex = 0; // a recovered log may be shorter (M6)
+        divergence.onElected();
         transfer.onElected(leading);
         reconfigurer.setMembers(leading);
         countOwnCopy(leading);

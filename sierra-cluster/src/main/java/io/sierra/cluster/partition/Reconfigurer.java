@@ -86,7 +86,8 @@ final class Reconfigurer {
         boolean isReached =
                 configuration.voters().equals(target)
                         && configuration.serveFrom() <= target.size()
-                        && !leading.hasAnyLostData();
+                        && !leading.hasAnyLostData()
+                        && !log.isConfigurationLost();
         if (isReached
                 || target.isEmpty()
                 || state.commitIndex() < leading.startIndex
@@ -96,7 +97,7 @@ final class Reconfigurer {
         setMembers(leading); // a copy permit may be available by now
         List<Member> voters = nextVoters(leading, configuration.voters());
         Configuration next = configuration.next(voters, target.size());
-        if (next.equals(configuration)) {
+        if (next.equals(configuration) && !log.isConfigurationLost()) { // rule L5
             return false;
         }
         if (!voters.contains(self)) {

@@ -24,7 +24,19 @@ public interface ReplicaLog {
         /** Returns the encoded size of this entry in a message. */
         int lengthBytes();
 
-        /** Returns how many log indexes this entry covers: 1, except for an expired range. */
+        /** Returns true for a lost run, whose term is only a lower bound (rule L1). */
+        @Internal
+        default boolean isLost() {
+            return false;
+        }
+
+        /** Returns true for a lost run that no entry followed at its repair (rule L4). */
+        @Internal
+        default boolean hasGuessedEnd() {
+            return false;
+        }
+
+        /** Returns how many log indexes this entry covers: 1, except for a run. */
         default long span() {
             return 1;
         }
@@ -43,7 +55,7 @@ public interface ReplicaLog {
     /** Returns the term and index of the last entry. */
     LogPoint end();
 
-    /** Returns the last index of any expired range, even of length 1; 0 if there is none. */
+    /** Returns the last index of any expired or lost run, even of length 1; 0 if there is none. */
     default long lastGoneIndex() {
         return 0;
     }
@@ -54,7 +66,31 @@ public interface ReplicaLog {
         return 0;
     }
 
-    /** Term of the entry at this index; 0 at index 0, negative if it cannot be read. */
+    /** Returns true if the entry is in a lost run. May read the disk. */
+    @Internal
+    default boolean isLost(long index) {
+        return false;
+    }
+
+    /** Returns true if the last CONFIG entry is known to be in a lost run (rule L5). */
+    @Internal
+    default boolean isConfigurationLost() {
+        return false;
+    }
+
+    /** Returns true if an uncommitted entry has the last index and the digest of a lost run. */
+    @Internal
+    default boolean hasEndOf(Entry lostRun) {
+        return false;
+    }
+
+    /** Returns the entries as they may be sent; none if a node cannot store them yet (rule M8). */
+    @Internal
+    default List<Entry> toSend(List<Entry> entries) {
+        return entries;
+    }
+
+    /** Term of the entry at this index; 0 at index 0, negative if it is lost or unreadable. */
     long termAt(long index);
 
     /** Like {@link #termAt}, but negative if the disk would have to be read for it. */
@@ -83,7 +119,8 @@ public interface ReplicaLog {
 
     /**
      * Returns as many entries from this index as fit in one message; empty if they are unreadable.
-     * If the index lies inside a run, the first entry is the remainder of that run.
+     * If the index lies inside a run, the first entry is the remainder of that run. Only the first
+     * entry can be a lost run.
      */
     List<Entry> entriesFrom(long index);
 

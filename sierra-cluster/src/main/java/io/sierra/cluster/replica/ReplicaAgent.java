@@ -256,6 +256,13 @@ public final class ReplicaAgent implements Runnable {
         });
     }
 
+    void allowLostRuns(boolean allowed) {
+        mailbox.execute(() -> {
+            factory.allowLostRuns(allowed);
+            forEachReplica(replica -> replica.log().allowLostRuns(allowed));
+        });
+    }
+
     void allowDormancy(boolean allowed) {
         mailbox.execute(() -> {
             factory.allowDormancy(allowed);

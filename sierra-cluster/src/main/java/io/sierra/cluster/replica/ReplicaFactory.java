@@ -27,6 +27,7 @@ final class ReplicaFactory {
 
     private boolean isQuiescent;
     private boolean mayBeDormant;
+    private boolean maySendLosses;
     private boolean isFenced;
 
     ReplicaFactory(
@@ -44,6 +45,7 @@ final class ReplicaFactory {
         LocalReplica replica = context.open(id, store, outgoing, answers, timeouts, time);
         replica.setTarget(targets.getOrDefault(id, List.of()));
         replica.setResting(isQuiescent);
+        replica.log().allowLostRuns(maySendLosses);
         if (!timeouts.times().equals(context.times())) {
             replica.onTimeoutsChanged(time);
         }
@@ -99,6 +101,10 @@ final class ReplicaFactory {
 
     void allowQuiescence(boolean allowed) {
         isQuiescent = allowed;
+    }
+
+    void allowLostRuns(boolean allowed) {
+        maySendLosses = allowed;
     }
 
     void allowDormancy(boolean allowed) {

@@ -168,6 +168,12 @@ public final class Replicas {
         agents.forEach(agent -> agent.setResting(allowed));
     }
 
+    /** Allows accepted losses to be sent to other nodes (rule M8). Disabled by default. */
+    @Internal
+    public void allowLostRuns(boolean allowed) {
+        agents.forEach(agent -> agent.allowLostRuns(allowed));
+    }
+
     /** See {@link PartitionReplica#allowDormancy}. Disabled by default. */
     @Internal
     public void allowDormancy(boolean allowed) {

@@ -21,6 +21,16 @@ record ReplicatedEntry(EncodedEntry encoded) implements ReplicaLog.Entry {
     }
 
     @Override
+    public boolean isLost() {
+        return encoded.kind() == FrameKind.LOST;
+    }
+
+    @Override
+    public boolean hasGuessedEnd() {
+        return isLost() && encoded.run().hasGuessedEnd();
+    }
+
+    @Override
     public long span() {
         return encoded.lastLogIndex() + 1 - encoded.logIndex();
     }

@@ -14,6 +14,7 @@ import io.sierra.storage.segment.FrameKind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,14 +49,16 @@ final class StoreBackedLog implements ReplicaLog {
     /** The term and index of the last entry, cached because the protocol reads it constantly. */
     private LogPoint end;
 
-    /** End of the last expired run received from another node; local runs are already committed. */
+    /** End of the last run received from another node; local runs are already committed. */
     private long lastGoneIndex;
 
-    /** The last entry that predates this instance. Only an offline repair can accept a loss. */
+    /** The last entry that predates this instance, or ends a lost run from another node. */
     private long lossBound;
 
-    /** The highest index from which an accepted loss has prevented a copy, or 0. */
-    private long blockedIndex;
+    /** Whether all nodes can store a lost run. */
+    private boolean maySendLosses;
+
+    private boolean hasWithheldLoss;
 
     private int lastLengthBytes;
 
@@ -120,7 +123,32 @@ final class StoreBackedLog implements ReplicaLog {
     }
 
     @Override
+    public boolean isLost(long index) {
+        if (index > 0 && index <= lossBound && !recent.has(index) && !isKnownLost(index)) {
+            var _ = readToSend(index, /* maxBytes= */ 0);
+        }
+        return isKnownLost(index);
+    }
+
+    private boolean isKnownLost(long index) {
+        return logs.isKnownLost(partitionId, index);
+    }
+
+    @Override
+    public boolean isConfigurationLost() {
+        return isKnownLost(configurationIndex);
+    }
+
+    @Override
+    public boolean hasEndOf(Entry lostRun) {
+        return logs.hasEndOf(((ReplicatedEntry) lostRun).encoded().run());
+    }
+
+    @Override
     public long knownTermAt(long index) {
+        if (isKnownLost(index)) {
+            return UNKNOWN_TERM;
+        }
         if (index == 0) {
             return 0;
         }
@@ -130,11 +158,11 @@ final class StoreBackedLog implements ReplicaLog {
     @Override
     public long termAt(long index) {
         long known = knownTermAt(index);
-        if (known >= 0) {
+        if (known >= 0 || isKnownLost(index)) {
             return known;
         }
         List<EncodedEntry> read = read(index, /* maxBytes= */ 0);
-        return read.isEmpty() ? UNKNOWN_TERM : read.getFirst().term();
+        return read.isEmpty() || isKnownLost(index) ? UNKNOWN_TERM : read.getFirst().term();
     }
 
     @Override
@@ -142,7 +170,7 @@ final class StoreBackedLog implements ReplicaLog {
         return recent.has(index)
                 || index > end.index()
                 || readFailure != null
-                || (index > blockedIndex && logs.isAtHand(partitionId, index));
+                || logs.isAtHand(partitionId, index);
     }
 
     @Override
@@ -154,7 +182,7 @@ final class StoreBackedLog implements ReplicaLog {
 
     @Override
     public boolean isTermAtHand(long index) {
-        if (knownTermAt(index) >= 0) {
+        if (knownTermAt(index) >= 0 || isKnownLost(index)) {
             return true;
         }
         if (!isAtHand(index)) {
@@ -173,13 +201,43 @@ final class StoreBackedLog implements ReplicaLog {
 
     @Override
     public List<Entry> entriesFrom(long index, boolean isProbe) {
-        List<Entry> entries =
-                recent.has(index)
-                        ? recent.from(index, MESSAGE_BYTES)
-                        : readToSend(index, isProbe ? 0 : MESSAGE_BYTES).stream()
-                                .map(entry -> entry.logIndex() < index ? entry.from(index) : entry)
-                                .<Entry>map(ReplicatedEntry::new)
-                                .toList();
+        List<Entry> entries = withoutErased(batchFrom(index, isProbe));
+        return logs.mayLackVersions(partitionId)
+                ? entries.stream()
+                        .map(entry -> ((ReplicatedEntry) entry).encoded().withVersionCheck())
+                        .<Entry>map(ReplicatedEntry::new)
+                        .toList()
+                : entries;
+    }
+
+    /** Returns entries up to the next lost run, or a lost run and the entries that follow it. */
+    private List<Entry> batchFrom(long index, boolean isProbe) {
+        List<Entry> entries = storedFrom(index, isProbe);
+        if (entries.isEmpty() || index > lossBound) {
+            return entries;
+        }
+        Entry first = entries.getFirst();
+        List<Entry> rest = entries.subList(1, entries.size());
+        if (first.isLost() && rest.isEmpty()) { // the receiver needs the next entry's term (L3)
+            if (!isAtHand(index + first.span())) {
+                return List.of();
+            }
+            rest = storedFrom(index + first.span(), /* isProbe= */ true);
+        }
+        return Stream.concat(Stream.of(first), rest.stream().takeWhile(it -> !it.isLost()))
+                .toList();
+    }
+
+    private List<Entry> storedFrom(long index, boolean isProbe) {
+        return recent.has(index)
+                ? recent.from(index, MESSAGE_BYTES)
+                : readToSend(index, isProbe ? 0 : MESSAGE_BYTES).stream()
+                        .map(entry -> entry.logIndex() < index ? entry.from(index) : entry)
+                        .<Entry>map(ReplicatedEntry::new)
+                        .toList();
+    }
+
+    private List<Entry> withoutErased(List<Entry> entries) {
         return logs.hasErasures()
                 ? entries.stream().<Entry>map(this::withoutErased).toList()
                 : entries;
@@ -193,7 +251,7 @@ final class StoreBackedLog implements ReplicaLog {
     /** Reads entries that the protocol needs now; unavailable cold storage fails the replica. */
     private List<EncodedEntry> read(long index, int maxBytes) {
         try {
-            return readOrThrow(index, maxBytes, /* toleratesLoss= */ false);
+            return readOrThrow(index, maxBytes);
         } catch (UnreachableException e) {
             return fail(index, e.toString());
         }
@@ -202,9 +260,7 @@ final class StoreBackedLog implements ReplicaLog {
     /** Reads entries for a follower; returns none while cold storage is unavailable. */
     private List<EncodedEntry> readToSend(long index, int maxBytes) {
         try {
-            // With more voters, the others can elect a leader, which may have the lost entries.
-            return readOrThrow(
-                    index, maxBytes, /* toleratesLoss= */ configuration.voters().size() <= 2);
+            return readOrThrow(index, maxBytes);
         } catch (UnreachableException e) {
             LOG.debug(
                     "partition {}: cannot read log entry {} for a follower while its file is"
@@ -216,17 +272,22 @@ final class StoreBackedLog implements ReplicaLog {
         }
     }
 
-    /** Stops sending entries to the members that an accepted loss holds up (rule M8). */
-    private List<EncodedEntry> blockCopies(long index) {
-        if (blockedIndex == 0) {
+    void allowLostRuns(boolean allowed) {
+        maySendLosses = allowed;
+    }
+
+    @Override
+    public List<Entry> toSend(List<Entry> entries) {
+        if (maySendLosses || entries.isEmpty() || !entries.getFirst().isLost()) {
+            return withoutErased(entries);
+        }
+        if (!hasWithheldLoss) {
+            hasWithheldLoss = true;
             LOG.warn(
-                    "partition {} stays on its current replicas, because a log with an accepted"
-                            + " data loss cannot be copied. Keep this node's data. To replicate the"
-                            + " partition, run `sierradb export`, and `sierradb import` into a new"
-                            + " cluster",
+                    "partition {} has an accepted data loss, which is copied only once all nodes"
+                            + " run release 0.7.0 or later. Keep this node's data until then",
                     partitionId);
         }
-        blockedIndex = Math.max(blockedIndex, index);
         return List.of();
     }
 
@@ -238,8 +299,7 @@ final class StoreBackedLog implements ReplicaLog {
         return List.of();
     }
 
-    private List<EncodedEntry> readOrThrow(long index, int maxBytes, boolean toleratesLoss)
-            throws UnreachableException {
+    private List<EncodedEntry> readOrThrow(long index, int maxBytes) throws UnreachableException {
         if (readFailure != null || index > end.index()) {
             return List.of();
         }
@@ -252,12 +312,14 @@ final class StoreBackedLog implements ReplicaLog {
             return fail(index, e.toString());
         }
         if (read.isEmpty()) {
-            return toleratesLoss && logs.hasLossFrom(partitionId, index)
-                    ? blockCopies(index)
-                    : fail(index, "the entry is a placeholder for lost entries");
+            return fail(index, "the entry is missing from its segment");
         }
-        terms.note(index, read.getFirst().term());
-        terms.note(read.getLast().lastLogIndex(), read.getLast().term());
+        if (read.getFirst().kind() != FrameKind.LOST) {
+            terms.note(index, read.getFirst().term());
+        }
+        if (read.getLast().kind() != FrameKind.LOST) {
+            terms.note(read.getLast().lastLogIndex(), read.getLast().term());
+        }
         return read;
     }
 
@@ -317,8 +379,9 @@ final class StoreBackedLog implements ReplicaLog {
             terms.dropFrom(entry.logIndex());
         }
         terms.note(entry.logIndex(), entry.term());
-        if (entry.kind() == FrameKind.GONE) {
+        if (entry.kind().isHole()) {
             lastGoneIndex = entry.lastLogIndex();
+            lossBound = entry.kind() == FrameKind.LOST ? lastGoneIndex : lossBound;
             terms.note(lastGoneIndex, entry.term());
             recent.clear(); // the cache cannot hold an entry that spans several indexes
         } else {

@@ -125,6 +125,8 @@ final class ClusterManager {
     /** Whether idle leaders may use the longer heartbeat interval. */
     private boolean isQuiescent;
 
+    private boolean sendsLosses;
+
     /** Tick until which all partition metadata is resent at short intervals. */
     private int metadataUntil;
 
@@ -692,6 +694,10 @@ final class ClusterManager {
         if (isQuiescent != (nodes.protocol() >= Protocol.WITH_RESTS)) {
             isQuiescent = !isQuiescent;
             replicas.setResting(isQuiescent);
+        }
+        if (sendsLosses != (nodes.protocol() >= Protocol.WITH_LOST_RUNS)) {
+            sendsLosses = !sendsLosses;
+            replicas.allowLostRuns(sendsLosses);
         }
     }
 

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 final class ClusterSimulationMain {
     static final String CLUSTER = "--cluster";
     static final String MEMBERSHIP = "--membership";
+    static final String LOSSES = "--losses";
     private static final String PROTOCOL = "--protocol";
 
     private static final long FIRST_SEED_WITH_MEMBERSHIP = 30_000;
@@ -22,7 +23,7 @@ final class ClusterSimulationMain {
 
     public static void main(String[] args) throws Exception {
         String option =
-                Stream.of(PROTOCOL, MEMBERSHIP)
+                Stream.of(PROTOCOL, MEMBERSHIP, LOSSES)
                         .filter(List.of(args)::contains)
                         .findFirst()
                         .orElse(CLUSTER);
@@ -30,6 +31,7 @@ final class ClusterSimulationMain {
                 switch (option) {
                     case PROTOCOL -> ReplicationSimulation::tell;
                     case MEMBERSHIP -> MembershipSimulation::run;
+                    case LOSSES -> ClusterStoreSimulation::tellLosses;
                     default -> ClusterSimulationMain::runCluster;
                 };
         String[] others =

@@ -44,6 +44,9 @@ final class ClusterStoreSimulation {
     /** Even seeds from this value on use up to nine nodes, zones and removals. */
     static final long FIRST_SEED_WITH_ZONES = 20_000;
 
+    /** From this value on, every third seed ends with accepted losses. */
+    static final long FIRST_SEED_WITH_LOSSES = 40_000;
+
     private static final int MAX_TROUBLES = 12;
     private static final long WATCH_EVERY = 10 * MILLI;
 
@@ -70,6 +73,7 @@ final class ClusterStoreSimulation {
     private int zones;
 
     private final boolean isScaledOut;
+    private final boolean hasLosses;
     private Placement placement;
     private boolean isQuiet;
     private boolean hasLostDisk;
@@ -81,6 +85,11 @@ final class ClusterStoreSimulation {
         trace.note("%s", simulation.summary());
     }
 
+    /** Runs only the accepted losses, on a number of replicas that the seed determines. */
+    static void tellLosses(long seed, SimulationTrace trace) throws IOException {
+        new ClusterStoreSimulation(seed, trace).runWithLosses(1 + Math.floorMod(seed, 3));
+    }
+
     /** Returns true for half of the even seeds and half of the odd seeds. */
     static boolean compresses(long seed) {
         return Long.bitCount(seed) % 2 == 1;
@@ -88,6 +97,7 @@ final class ClusterStoreSimulation {
 
     ClusterStoreSimulation(long seed, SimulationTrace trace) {
         this.isScaledOut = seed >= FIRST_SEED_WITH_ZONES && seed % 2 == 0;
+        this.hasLosses = seed >= FIRST_SEED_WITH_LOSSES && seed % 3 == 0;
         SimulationEnvironment small =
                 SimulationEnvironment.create(
                         RandomGeneratorFactory.of("L64X128MixRandom").create(seed),
@@ -150,11 +160,69 @@ final class ClusterStoreSimulation {
         }
         awaitCleanup();
         requireErased();
-        if (!isScaledOut && servers.size() == wanted.nodeCount()) {
+        if (hasLosses) {
+            acceptLosses(world.random().nextInt(1, 4));
+        } else if (!isScaledOut && servers.size() == wanted.nodeCount()) {
             confirmed.forget();
             clients.forget();
             oldDisks.setBack();
         }
+    }
+
+    /** Runs only the scenario of {@link #acceptLosses}, on a new cluster. */
+    private void runWithLosses(int replicas) throws IOException {
+        for (SimulatedServer server : servers) {
+            server.start(DiskFault.NONE);
+        }
+        stopFaults();
+        await("all copies are there", this::incomplete);
+        acceptLosses(replicas);
+    }
+
+    /**
+     * Accepts losses on one, two or (with 3) all replicas of a partition, while one replica may
+     * lag. Then replaces a disk, and stops a minority.
+     */
+    private void acceptLosses(int replicas) throws IOException {
+        int partitionId = world.random().nextInt(world.partitioning().partitionCount());
+        List<SimulatedServer> copies =
+                new ArrayList<>(
+                        placement.replicasOf(partitionId).stream().map(servers::get).toList());
+        Collections.shuffle(copies, world.random());
+        AcceptedLossScenario losses = new AcceptedLossScenario(world, confirmed, partitionId);
+        clients.resumeWithoutTombstones();
+        requireProgress();
+        if (world.isOneIn(2)) {
+            copies.getLast().hold();
+        }
+        requireProgress();
+        if (world.isOneIn(2)) {
+            restart(copies.getFirst()); // the loss may span several terms
+        }
+        pass(10 * STEP);
+        requireProgress();
+        clients.stop();
+        await("all clients have an answer", () -> clients.open().isEmpty() ? null : "appends");
+        pass(5 * STEP);
+        losses.accept(copies, replicas < 3 ? replicas : copies.size());
+        for (SimulatedServer copy : copies) {
+            copy.startNow();
+        }
+        clients.resumeWithoutTombstones();
+        requireProgress();
+        settle();
+
+        SimulatedServer replaced = copies.get(world.random().nextInt(copies.size()));
+        losses.beforeReplacing(replaced, copies);
+        replaced.loseDisk();
+        replaced.startLater(DiskFault.NONE);
+        clients.resumeWithoutTombstones();
+        pass(20 * STEP);
+        continueWithMinorityDown();
+        requireProgress();
+        settle();
+        clients.check();
+        losses.verify(copies);
     }
 
     private Placement placement() {

@@ -51,6 +51,15 @@ final class ClusterStoreSimulationTest {
                 RandomTestSeeds.from(0, 4, 30));
     }
 
+    @Test
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    void withLossesOnOneTwoOrAllReplicas_partitionsReplicate_andKeepSurvivingEvents() {
+        SimulationRun.assertPasses(
+                ClusterSimulationMain.LOSSES,
+                ClusterStoreSimulation::tellLosses,
+                LongStream.range(0, 3));
+    }
+
     private static void simulate(LongStream seeds) {
         SimulationRun.assertPasses(
                 ClusterSimulationMain.CLUSTER, ClusterStoreSimulation::tell, seeds);

@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,8 @@ final class CommittedEventsModel {
 
     /** Whether disks were rolled back and lost committed events, which disables the checks. */
     private boolean isRolledBack;
+
+    private BiPredicate<Integer, StoredEvent> mayLack = (_, _) -> false;
 
     CommittedEventsModel(int partitionCount) {
         for (int id = 0; id < partitionCount; id++) {
@@ -89,7 +92,7 @@ final class CommittedEventsModel {
         passUpTo(end, partitionId, next, passed);
         for (long sequence : passed) {
             StoredEvent event = partitions.get(partitionId).get((int) sequence);
-            if (!hasExpired(event)) {
+            if (!hasExpired(event) && !mayLack.test(node.node(), event)) {
                 throw violation("%s lacks %s", node, event);
             }
         }
@@ -194,6 +197,11 @@ final class CommittedEventsModel {
         if (event.streamVersion() != version) {
             throw violation("%s should have version %d", event, version);
         }
+    }
+
+    /** Sets the events that a node may lack because of an accepted loss. */
+    void excuse(BiPredicate<Integer, StoredEvent> isLostAt) {
+        mayLack = isLostAt;
     }
 
     /** Disables the checks, because disks are about to be rolled back. */

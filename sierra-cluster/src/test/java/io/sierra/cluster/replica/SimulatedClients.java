@@ -55,6 +55,7 @@ final class SimulatedClients {
     private final boolean hasTrims;
 
     private boolean trims;
+    private boolean erases = true;
 
     SimulatedClients(
             SimulationEnvironment world,
@@ -97,7 +98,7 @@ final class SimulatedClients {
         if (trim != null) {
             return trim;
         }
-        if (world.isOneIn(30)) {
+        if (erases && world.isOneIn(30)) {
             List<StoredEvent> events =
                     confirmed.eventsOf(partitionId).stream()
                             .filter(event -> !event.streamId().equals(Erasure.STREAM.toString()))
@@ -348,6 +349,13 @@ final class SimulatedClients {
         knownVersions.clear();
         knownEnds = new long[knownEnds.length];
         isOver = false;
+    }
+
+    /** Resumes appends after {@link #stop}, without tombstones. */
+    void resumeWithoutTombstones() {
+        isOver = false;
+        trims = false;
+        erases = false;
     }
 
     void stop() {

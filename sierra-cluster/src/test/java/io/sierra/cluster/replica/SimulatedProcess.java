@@ -144,6 +144,7 @@ final class SimulatedProcess {
                             this::nanoTime,
                             world.random());
             replicas.setResting(world.random().nextInt(4) > 0);
+            replicas.allowLostRuns(true);
             this.membership =
                     new SimulatedMembership(
                             world, wanted, zone, disk.device(), identity, isEmpty, table, replicas);

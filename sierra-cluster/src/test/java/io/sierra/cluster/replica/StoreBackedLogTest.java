@@ -21,6 +21,9 @@ import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.segment.EncodedEntry;
+import io.sierra.storage.segment.LostEntries;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -120,6 +123,83 @@ final class StoreBackedLogTest {
             assertThat(log.failure()).isNull();
             assertThat(log.isTermAtHand(2)).isTrue();
             assertThat(log.entriesFrom(2)).isNotEmpty();
+        }
+    }
+
+    private ManuallySteppedReplica open() throws IOException {
+        return ManuallySteppedReplica.open(
+                new MemoryDevice(),
+                OPTIONS,
+                SegmentLengths.DEFAULT,
+                () -> Instant.ofEpochMilli(nowMillis),
+                random);
+    }
+
+    private static BucketStore bucketOf(ManuallySteppedReplica replica) {
+        return replica.store().buckets().getFirst().store();
+    }
+
+    private StoreBackedLog logWithEvents(BucketStore bucket, int count) throws IOException {
+        StoreBackedLog log = new StoreBackedLog(0, bucket, /* recentBytes= */ 0);
+        bucket.onAppended(log::noteAdded);
+        for (int i = 0; i < count; i++) {
+            append(bucket, log, PERSON.defaultPartitionKey(), PERSON, new byte[1]);
+        }
+        return log;
+    }
+
+    /** Returns a lost run of a log's first events, whose end is guessed if the digest is 0. */
+    private static ReplicaLog.Entry lost(int count, int digest, LostEntries.Versions... versions) {
+        return new ReplicatedEntry(
+                EncodedEntry.ofLost(
+                        new LostEntries(0, 1, count, 0, 0, count, 0, digest, List.of(versions))));
+    }
+
+    @Test
+    void lostRun_isStoredWithoutTheLocalEvents_andSentOnlyIfAllowed() throws IOException {
+        try (ManuallySteppedReplica replica = open()) {
+            BucketStore bucket = bucketOf(replica);
+            StoreBackedLog log = logWithEvents(bucket, 2);
+            StreamKey key = StreamKey.of(PERSON, 0);
+            ReplicaLog.Entry run =
+                    lost(5, 7, new LostEntries.Versions(key.high(), key.low(), 0, 5));
+
+            assertThat(log.write(3, List.of(run.withoutFirst(2)))).isOne();
+            bucket.write();
+
+            List<ReplicaLog.Entry> stored = log.entriesFrom(3);
+            assertThat(((ReplicatedEntry) stored.getFirst()).encoded().run().versions())
+                    .containsExactly(new LostEntries.Versions(key.high(), key.low(), 2, 3));
+            assertThat(log.entriesFrom(1)).hasSize(2).noneMatch(ReplicaLog.Entry::isLost);
+            assertThat(log.termAt(5)).isNegative();
+            assertThat(log.toSend(stored)).isEmpty();
+            log.allowLostRuns(true);
+            assertThat(log.toSend(stored)).hasSize(1);
+        }
+    }
+
+    @Test
+    void lostRunWithGuessedEnd_isRejectedByAReplicaWithItsEvents() throws IOException {
+        try (ManuallySteppedReplica replica = open()) {
+            StoreBackedLog log = logWithEvents(bucketOf(replica), 2);
+
+            assertThat(log.write(3, List.of(lost(5, 0).withoutFirst(2)))).isNegative();
+            assertThat(log.end().index()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void reusedStreamVersion_isRejectedByAReplicaWithTheLostEvent() throws IOException {
+        try (ManuallySteppedReplica intact = open();
+                ManuallySteppedReplica repaired = open()) {
+            StoreBackedLog follower = logWithEvents(bucketOf(intact), 1);
+            StoreBackedLog leader = logWithEvents(bucketOf(repaired), 0);
+            assertThat(follower.write(2, List.of(lost(2, 7).withoutFirst(1)))).isOne();
+            assertThat(leader.write(1, List.of(lost(2, 7)))).isOne();
+            append(bucketOf(repaired), leader, PERSON.defaultPartitionKey(), PERSON, new byte[1]);
+
+            assertThat(follower.write(3, leader.entriesFrom(3))).isNegative();
+            assertThat(follower.end().index()).isEqualTo(2);
         }
     }
 

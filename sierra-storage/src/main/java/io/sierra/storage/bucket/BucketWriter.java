@@ -318,6 +318,11 @@ final class BucketWriter implements AutoCloseable {
         return openIndex().part().number() + 1 < files.lengths().maxParts() && isHealthy();
     }
 
+    /** Returns the last committed version of a stream, or -1 if there is none. */
+    long lastStreamVersion(long keyHigh, long keyLow) throws IOException {
+        return index.lastStreamVersion(keyHigh, keyLow);
+    }
+
     private OpenIndex openIndex() {
         return openSegments.getLast().index;
     }

@@ -147,12 +147,6 @@ final class LogEntryReader implements AutoCloseable {
         }
     }
 
-    /** Returns true if a cached segment has a LOST frame that ends at or after the entry. */
-    boolean hasLossFrom(int partitionId, long logIndex) {
-        return segments.values().stream()
-                .anyMatch(segment -> segment.lastLostIndex(partitionId) >= logIndex);
-    }
-
     boolean isSearching() {
         return scanning != null;
     }

@@ -14,7 +14,10 @@ import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.ReplicaState;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +35,9 @@ final class PartitionLog {
     private Watermark watermark = new Watermark();
     private final LogFollower<UnconfirmedEntry> entries;
     private final ConfigurationHistory configurations = new ConfigurationHistory();
+
+    /** The lost runs that were read or written since startup: first index to last index. */
+    private final NavigableMap<Long, Long> lostRuns = new TreeMap<>();
 
     /** The highest term voted for (promised), or 0. Leaders of earlier terms are rejected. */
     private long promised;
@@ -90,6 +96,7 @@ final class PartitionLog {
         previous.watermark.resetTo(watermark.end());
         watermark = previous.watermark;
         replicatedNanos = previous.replicatedNanos;
+        lostRuns.putAll(previous.lostRuns.headMap(lastLogIndex(), /* inclusive= */ true));
     }
 
     long lastLogIndex() {
@@ -232,8 +239,42 @@ final class PartitionLog {
         configurations.dropFrom(entry.logIndex());
         if (entry.kind() == FrameKind.CONFIGURATION) {
             configurations.add(entry.logIndex(), entry.body());
+        } else if (entry.kind() == FrameKind.LOST) {
+            noteLost(entry.logIndex(), entry.lastLogIndex());
         }
         noteEvents();
+    }
+
+    void noteLost(long firstIndex, long lastIndex) {
+        lostRuns.put(firstIndex, lastIndex);
+    }
+
+    boolean hasLostRuns() {
+        return !lostRuns.isEmpty();
+    }
+
+    boolean isKnownLost(long logIndex) {
+        Map.Entry<Long, Long> run = lostRuns.isEmpty() ? null : lostRuns.floorEntry(logIndex);
+        return run != null && logIndex <= run.getValue();
+    }
+
+    /** Returns the position after an entry that is uncommitted, or is the last committed entry. */
+    Checkpoint.Position positionAfter(long logIndex) {
+        long term = confirmedPosition().lastTerm();
+        for (UnconfirmedEntry next : unconfirmed()) {
+            if (next.logIndex() == logIndex + 1) {
+                return new Checkpoint.Position(
+                        partitionId(),
+                        next.chain(),
+                        logIndex,
+                        term,
+                        next.firstSequence(),
+                        watermark.end(),
+                        /* damaged= */ false);
+            }
+            term = next.term();
+        }
+        return entries.position(/* damaged= */ false);
     }
 
     /** Advances the watermark, making the committed events visible. */

@@ -8,6 +8,8 @@ import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.log.UnconfirmedEntry;
+import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameEraser;
@@ -21,6 +23,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.IntFunction;
@@ -53,6 +56,9 @@ public final class ReplicatedLogs implements AutoCloseable {
     private final FrameEncoder encoder = new FrameEncoder();
     private final FrameReader reader;
 
+    /** Whether a repair has accepted a loss in this store. */
+    private final boolean hasAcceptedLoss;
+
     ReplicatedLogs(
             int bucketId,
             BucketFiles files,
@@ -68,10 +74,25 @@ public final class ReplicatedLogs implements AutoCloseable {
         this.staged = staged;
         this.stored = new LogEntryReader(bucketId, files, archive);
         this.features = files.features();
+        this.hasAcceptedLoss = hasAcceptedLoss(files);
         this.hidden = hidden;
         this.confirmed = confirmed;
         this.reader =
                 new FrameReader(files.segment(bucketId, 0), "a new frame", MemorySegment.NULL);
+    }
+
+    private static boolean hasAcceptedLoss(BucketFiles files) {
+        try {
+            return files.device().exists("loss-id");
+        } catch (IOException _) {
+            return true; // only causes additional checks
+        }
+    }
+
+    /** Returns true if a partition may have stream versions that this replica does not know. */
+    @Internal
+    public boolean mayLackVersions(int partitionId) {
+        return hasAcceptedLoss || log(partitionId).hasLostRuns();
     }
 
     /** Thrown if a replicated entry does not continue the local log. */
@@ -190,6 +211,17 @@ public final class ReplicatedLogs implements AutoCloseable {
     public boolean append(EncodedEntry sent, boolean isMajorityFull) {
         PartitionLog log = log(sent.partitionId());
         EncodedEntry entry = sent.isCut() ? chained(sent, log) : sent;
+        try {
+            if (sent.kind() == FrameKind.LOST) {
+                entry = EncodedEntry.ofLost(missingPart(sent.run(), log));
+
+            } else if (sent.mayReuseVersions() && sent.kind().hasEvents()) {
+                requireNewVersions(sent, log);
+            }
+        } catch (IOException e) {
+            LOG.error("cannot store a replicated entry of partition {}", log.partitionId(), e);
+            return false;
+        }
         if (!writer.fitsUncommittedLimit(
                         log, entry.lengthBytes(), replacedBytes(log, entry.logIndex()))
                 || !(hasSpace(entry.lengthBytes(), entry.kind() == FrameKind.TERM_START)
@@ -221,14 +253,8 @@ public final class ReplicatedLogs implements AutoCloseable {
 
     /** Chains a partial expired range to this log's last sequence and digest (invariant X5). */
     private static EncodedEntry chained(EncodedEntry cut, PartitionLog log) {
-        long sequence = log.nextSequence();
-        int chain = log.digest();
-        for (UnconfirmedEntry entryInLog : log.unconfirmed()) {
-            if (entryInLog.logIndex() == cut.logIndex()) {
-                sequence = entryInLog.firstSequence();
-                chain = entryInLog.chain();
-            }
-        }
+        Checkpoint.Position before = log.positionAfter(cut.logIndex() - 1);
+        long sequence = before.nextSequence();
         LostEntries run = cut.run();
         if (run.endSequence() - sequence <= run.lastLogIndex() - run.logIndex()) {
             throw new MisfitException(
@@ -240,7 +266,82 @@ public final class ReplicatedLogs implements AutoCloseable {
                                     sequence,
                                     run.endSequence()));
         }
-        return EncodedEntry.ofGone(run.from(run.logIndex(), sequence, chain));
+        return EncodedEntry.ofGone(run.from(run.logIndex(), sequence, before.digest()));
+    }
+
+    /** Chains a lost run to this log, without the events that the log has (rules L3, L4). */
+    private LostEntries missingPart(LostEntries run, PartitionLog log) throws IOException {
+        Checkpoint.Position before = log.positionAfter(run.logIndex() - 1);
+        boolean hidesEvents =
+                run.hasGuessedEnd()
+                        && log.nextSequence() > run.firstSequence()
+                        && !log.isKnownLost(log.lastLogIndex());
+        if (hidesEvents
+                || before.nextSequence() < run.firstSequence()
+                || before.nextSequence() > run.endSequence()) {
+            throw new MisfitException(
+                    "the accepted loss of sequences %d to %d does not continue partition %d"
+                            .formatted(
+                                    run.firstSequence(), run.endSequence() - 1, run.partitionId()));
+        }
+        List<UnconfirmedEntry> kept =
+                log.unconfirmed().stream().filter(it -> it.logIndex() < run.logIndex()).toList();
+        List<LostEntries.Versions> missing = new ArrayList<>();
+        for (LostEntries.Versions lost : run.versions()) {
+            long last = lastVersion(lost.keyHigh(), lost.keyLow(), kept);
+            long first = Math.max(lost.firstVersion(), last + 1);
+            long count = lost.firstVersion() + lost.count() - first;
+            if (count > 0) {
+                missing.add(
+                        new LostEntries.Versions(
+                                lost.keyHigh(), lost.keyLow(), first, (int) count));
+            }
+        }
+        return new LostEntries(
+                run.partitionId(),
+                run.logIndex(),
+                run.lastLogIndex(),
+                Math.max(run.term(), before.lastTerm()),
+                before.nextSequence(),
+                run.endSequence(),
+                before.digest(),
+                run.digest(),
+                missing);
+    }
+
+    /** Rejects an entry that reuses the version of an event which only its leader has lost (L6). */
+    private void requireNewVersions(EncodedEntry entry, PartitionLog log) throws IOException {
+        List<UnconfirmedEntry> earlier =
+                log.unconfirmed().stream()
+                        .takeWhile(
+                                it -> it.term() < entry.term() && it.logIndex() < entry.logIndex())
+                        .toList();
+        reader.standAt(reader.segment(), MemorySegment.ofArray(entry.frame()), 0);
+        reader.rewindEvents();
+        while (reader.nextEvent()) {
+            StreamKey key = StreamKey.of(reader.streamId(), log.partitionId());
+            if (reader.streamVersion() <= lastVersion(key.high(), key.low(), earlier)) {
+                throw new MisfitException(
+                        "entry %d reuses a stream version that the leader has lost"
+                                .formatted(entry.logIndex()));
+            }
+        }
+    }
+
+    private long lastVersion(long keyHigh, long keyLow, List<UnconfirmedEntry> uncommitted)
+            throws IOException {
+        long last = writer.lastStreamVersion(keyHigh, keyLow);
+        for (UnconfirmedEntry entry : uncommitted) {
+            last = Math.max(last, entry.lastVersionOf(keyHigh, keyLow));
+        }
+        return last;
+    }
+
+    /** Returns true if the run's last entry is an uncommitted entry of the local log. */
+    @Internal
+    public boolean hasEndOf(LostEntries run) {
+        Checkpoint.Position end = log(run.partitionId()).positionAfter(run.lastLogIndex());
+        return end.lastLogIndex() == run.lastLogIndex() && end.digest() == run.digest();
     }
 
     /** Returns the feature that the current tombstone or compacted entry needs, or null. */
@@ -298,6 +399,8 @@ public final class ReplicatedLogs implements AutoCloseable {
         log.append(added, digest);
         if (entry.kind() == FrameKind.CONFIGURATION) {
             log.configurations().add(entry.logIndex(), reader.body());
+        } else if (entry.kind() == FrameKind.LOST) {
+            log.noteLost(entry.logIndex(), entry.lastLogIndex());
         }
         writer.addUncommitted(entry.lengthBytes());
         staged.add(log);
@@ -338,14 +441,25 @@ public final class ReplicatedLogs implements AutoCloseable {
      */
     public List<EncodedEntry> read(int partitionId, long logIndex, int maxBytes)
             throws IOException {
-        return stored.read(
-                partitionId, logIndex, maxBytes, writer.segments() - 1, writer.writtenEnd());
+        List<EncodedEntry> entries =
+                stored.read(
+                        partitionId,
+                        logIndex,
+                        maxBytes,
+                        writer.segments() - 1,
+                        writer.writtenEnd());
+        for (EncodedEntry entry : entries) {
+            if (entry.kind() == FrameKind.LOST) {
+                log(partitionId).noteLost(entry.logIndex(), entry.lastLogIndex());
+            }
+        }
+        return entries;
     }
 
-    /** Returns true if an accepted loss explains why {@link #read} has just returned nothing. */
+    /** Returns true if the entry is in a lost run that was read or written since startup. */
     @Internal
-    public boolean hasLossFrom(int partitionId, long logIndex) {
-        return stored.hasLossFrom(partitionId, logIndex);
+    public boolean isKnownLost(int partitionId, long logIndex) {
+        return log(partitionId).isKnownLost(logIndex);
     }
 
     /** Returns true if {@link #read} needs no long scan. Otherwise starts an incremental scan. */

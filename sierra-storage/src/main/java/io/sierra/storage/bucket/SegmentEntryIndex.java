@@ -43,7 +43,7 @@ final class SegmentEntryIndex implements AutoCloseable {
     private final Map<Integer, Long> confirmedEnds = new HashMap<>();
 
     private final Map<Integer, EntryOffsetIndex> partitions = new HashMap<>();
-    private final Map<Integer, Long> lastLostIndexes = new HashMap<>();
+
     private long readEnd = SegmentHeader.LENGTH_BYTES;
 
     /** True if the last scan stopped at the end of the frames or at an unreadable frame. */
@@ -126,9 +126,7 @@ final class SegmentEntryIndex implements AutoCloseable {
         FrameWalk frames = FrameWalk.upTo(entrySearch, end).from(readEnd);
         FrameReader frame = frames.frame();
         while (frames.nextIfValid()) {
-            if (frame.kind() == FrameKind.LOST) {
-                lastLostIndexes.put(frame.partitionId(), frame.lastLogIndex());
-            } else if (frame.kind().isLogEntry()) {
+            if (frame.kind().isLogEntry()) {
                 partitions
                         .computeIfAbsent(frame.partitionId(), _ -> new EntryOffsetIndex())
                         .put(frame.logIndex(), frame.lastLogIndex(), readEnd);
@@ -154,11 +152,6 @@ final class SegmentEntryIndex implements AutoCloseable {
         return entries != null && entries.has(logIndex) && (!isSealed || readEnd == Long.MAX_VALUE);
     }
 
-    /** Returns the last index of the partition's LOST frames that were scanned, or 0. */
-    long lastLostIndex(int partitionId) {
-        return lastLostIndexes.getOrDefault(partitionId, 0L);
-    }
-
     /** Reads an entry for which {@link #has} is true. */
     EncodedEntry entry(int partitionId, long logIndex) throws IOException {
         EntryOffsetIndex entries = partitions.get(partitionId);
@@ -172,6 +165,9 @@ final class SegmentEntryIndex implements AutoCloseable {
         }
         if (entrySearch.frame().kind() == FrameKind.GONE) {
             return EncodedEntry.ofGone(entrySearch.frame().hole());
+        }
+        if (entrySearch.frame().kind() == FrameKind.LOST) {
+            return EncodedEntry.ofLost(entrySearch.frame().hole());
         }
         int length = entrySearch.frame().storedBytes();
         ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);

@@ -2,6 +2,7 @@ package io.sierra.storage.log;
 
 import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.index.EventSink;
 import io.sierra.storage.read.StreamKey;
@@ -94,6 +95,23 @@ public record UnconfirmedEntry(
         if (lost != null) {
             lost.forEach(versions -> consumer.accept(versions.keyLow()));
         }
+    }
+
+    /** Returns the last version of a stream in this entry, or -1 if there is none. */
+    @Internal
+    public long lastVersionOf(long keyHigh, long keyLow) {
+        long last = -1;
+        for (int at = 0; at < events.length; at += LONGS_PER_EVENT) {
+            last = events[at] == keyHigh && events[at + 1] == keyLow ? events[at + 2] : last;
+        }
+        if (lost != null) {
+            for (LostEntries.Versions range : lost) {
+                if (range.keyHigh() == keyHigh && range.keyLow() == keyLow) {
+                    last = range.firstVersion() + range.count() - 1;
+                }
+            }
+        }
+        return last;
     }
 
     /** Creates an ordinary entry, which is neither lost nor expired. */

@@ -1,5 +1,6 @@
 package io.sierra.storage.segment;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.io.internal.FrameLayout;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -12,6 +13,9 @@ import java.nio.ByteOrder;
 public final class EncodedEntry {
     /** Placeholder for the first sequence of a range that {@link #isCut}. */
     private static final long UNKNOWN_SEQUENCE = -1;
+
+    /** Replaces the durable end, which the receivers of all releases overwrite. */
+    private static final long VERSION_CHECK = -1;
 
     private static final SegmentId PLACEHOLDER_SEGMENT = new SegmentId(0, 0);
 
@@ -52,11 +56,27 @@ public final class EncodedEntry {
         return new EncodedEntry(bytes.array());
     }
 
+    /** Encodes a range of lost entries as a frame of minimal length. */
+    @Internal
+    public static EncodedEntry ofLost(LostEntries run) {
+        int length = (int) run.lengthBytes();
+        ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
+        new FrameEncoder()
+                .encodeLost(bytes, new FrameStamp(PLACEHOLDER_SEGMENT, 0, 0, 0), run, length);
+        return new EncodedEntry(bytes.array());
+    }
+
     /**
-     * Returns the suffix of this expired range from {@code logIndex} on. The receiving log must
-     * fill in the first sequence and the chain digest, which only it knows.
+     * Returns the suffix of this range from {@code logIndex} on. The receiving log must fill in the
+     * first sequence and the chain digest, which only it knows.
      */
     public EncodedEntry from(long logIndex) {
+        if (kind() == FrameKind.LOST) { // the receiver needs the other fields of the whole range
+            LostEntries run = run();
+            return ofLost(
+                    run.from(logIndex, run.firstSequence(), run.chain())
+                            .withVersions(run.versions()));
+        }
         return ofGone(run().from(logIndex, UNKNOWN_SEQUENCE, /* newChain= */ 0));
     }
 
@@ -70,6 +90,20 @@ public final class EncodedEntry {
         FrameReader reader = new FrameReader(PLACEHOLDER_SEGMENT, "a run", MemorySegment.NULL);
         reader.standAt(PLACEHOLDER_SEGMENT, MemorySegment.ofArray(frame()), 0);
         return reader.hole();
+    }
+
+    /** Returns a copy for which {@link #mayReuseVersions} is true. The mark is never stored. */
+    @Internal
+    public EncodedEntry withVersionCheck() {
+        EncodedEntry copy = new EncodedEntry(frame().clone());
+        copy.frame.putLong(FrameLayout.DURABLE_END_OFFSET, VERSION_CHECK);
+        return copy;
+    }
+
+    /** Returns true if the sender has lost events, whose stream versions it may not know. */
+    @Internal
+    public boolean mayReuseVersions() {
+        return frame.getLong(FrameLayout.DURABLE_END_OFFSET) == VERSION_CHECK;
     }
 
     /** Returns the frame's bytes, including alignment padding. Callers must not modify them. */

@@ -1,6 +1,7 @@
 package io.sierra.storage.segment;
 
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.io.internal.FrameLayout;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -83,6 +84,12 @@ public record LostEntries(
                 newChain,
                 digest,
                 List.of());
+    }
+
+    /** Returns true if no entry followed the loss, so that the repair had to guess its end. */
+    @Internal
+    public boolean hasGuessedEnd() {
+        return digest == chain;
     }
 
     /** Returns the minimum length of a marker frame for this range. */

@@ -29,7 +29,7 @@ final class AcceptedLossClusterTest {
 
     @ParameterizedTest(name = "lost event: {0}")
     @ValueSource(ints = {1, EVENTS - 1})
-    void partitionWithLoss_staysAvailableOnItsReplica(int lost) throws Exception {
+    void partitionWithLoss_gainsReplicas_andSurvivesItsFirstNode(int lost) throws Exception {
         try (OperatedCluster cluster = new OperatedCluster(home, NODES, NODES)) {
             fill(cluster);
             corrupt(cluster, "event-" + lost);
@@ -38,6 +38,11 @@ final class AcceptedLossClusterTest {
             cluster.start(NODES, 0, 1, 2);
             assertAvailable(cluster, "grown");
             cluster.stop(0);
+            try (RespClient client = cluster.nodes.connect(1)) {
+                OperatedCluster.poll(
+                        () -> client.callWithText("EAPPEND", STREAM, "without-0"),
+                        reply -> !reply.startsWith("-"));
+            }
             cluster.start(NODES, 0);
             assertAvailable(cluster, "restarted");
             assertExportAndImport(cluster);
@@ -114,17 +119,12 @@ final class AcceptedLossClusterTest {
         awaitVoters(cluster);
     }
 
-    /**
-     * Waits until all partitions have a leader, and all except the one with the loss have grown.
-     */
+    /** Waits until all partitions have a leader and have grown. */
     private static void awaitVoters(OperatedCluster cluster) throws Exception {
         OperatedCluster.poll(
                 () -> Objects.requireNonNull(cluster.nodes.node(0).clusterStatus()).partitions(),
                 partitions ->
                         partitions.stream()
-                                .allMatch(it ->
-                                        it.leader() >= 0
-                                                && it.voters().size()
-                                                        == (it.id() == PARTITION ? 1 : NODES)));
+                                .allMatch(it -> it.leader() >= 0 && it.voters().size() == NODES));
     }
 }

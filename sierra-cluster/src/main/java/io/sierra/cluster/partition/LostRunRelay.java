@@ -1,0 +1,58 @@
+package io.sierra.cluster.partition;
+
+import io.sierra.cluster.partition.LeaderState.MemberProgress;
+import io.sierra.cluster.partition.ReplicaLog.Entry;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Fetches the entries that the leader has lost from other members, for one member (rule L2). */
+final class LostRunRelay {
+    /** The members' answers, which are the entries after {@link #previous}. */
+    private final Map<Member, List<Entry>> answers = new HashMap<>();
+
+    private long previous = -1;
+
+    /** Records an answer as far as the donor's log is known to match; returns false if unwanted. */
+    boolean onFetched(MemberProgress donor, Message.Fetched fetched) {
+        List<Entry> entries = DurableState.upTo(donor.match, previous, fetched.entries());
+        return fetched.previous().index() == previous
+                && !entries.isEmpty()
+                && answers.put(donor.member, entries) == null;
+    }
+
+    /**
+     * Returns the entries to send instead of {@code own}, which start with a lost run: intact
+     * entries, or else the shortest run. Returns none while a donor has yet to answer.
+     */
+    List<Entry> replace(
+            List<Entry> own,
+            Message.Fetch fetch,
+            List<MemberProgress> donors,
+            ReplicaActions actions) {
+        if (previous != fetch.from()) {
+            previous = fetch.from();
+            answers.clear();
+        }
+        List<Entry> best = own;
+
+        for (MemberProgress donor : donors) {
+            List<Entry> answer = answers.getOrDefault(donor.member, own);
+            if (!answer.getFirst().isLost()) {
+                answers.clear(); // a later tombstone would not apply to a cached answer (X2)
+                previous = -1;
+                return answer;
+            }
+            best = answer.getFirst().span() < best.getFirst().span() ? answer : best;
+        }
+        for (MemberProgress donor : donors) {
+            if (!answers.containsKey(donor.member)) {
+                best = List.of();
+                if (donor.match > previous) {
+                    actions.send(donor.member, fetch);
+                }
+            }
+        }
+        return best;
+    }
+}

@@ -1,0 +1,205 @@
+package io.sierra.cluster.replica;
+
+import static io.sierra.cluster.replica.CommittedEventsModel.violation;
+
+import io.sierra.storage.StoredEvent;
+import io.sierra.storage.backup.internal.IdFile;
+import io.sierra.storage.check.SegmentFile;
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.io.internal.FrameLayout;
+import io.sierra.storage.repair.RepairPlan;
+import io.sierra.storage.repair.RepairPlanner;
+import io.sierra.storage.repair.RepairRun;
+import io.sierra.storage.segment.FrameKind;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameWalk;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.LongStream;
+
+/**
+ * Corrupts entries of one partition, and accepts their loss with the real repair. A replica may
+ * then lack an event only if it lost that event itself, or if no replica had the event when it was
+ * copied.
+ */
+final class AcceptedLossScenario {
+    private static final Instant NOW = Instant.ofEpochSecond(1_800_000_000L);
+
+    private final SimulationEnvironment world;
+    private final CommittedEventsModel confirmed;
+    private final int partitionId;
+    private final long firstSequence;
+
+    /** By node: the sequences that it may lack. */
+    private final Map<Integer, Set<Long>> excused = new HashMap<>();
+
+    AcceptedLossScenario(
+            SimulationEnvironment world, CommittedEventsModel confirmed, int partitionId) {
+        this.world = world;
+        this.confirmed = confirmed;
+        this.partitionId = partitionId;
+        this.firstSequence = confirmed.end(partitionId);
+        confirmed.excuse((node, event) ->
+                event.partitionId() == partitionId
+                        && excusedAt(node).contains(event.partitionSequence()));
+    }
+
+    private Set<Long> excusedAt(int node) {
+        return excused.computeIfAbsent(node, _ -> new HashSet<>());
+    }
+
+    /** Stops the replicas, and makes the first {@code count} lose overlapping ranges of events. */
+    void accept(List<SimulatedServer> copies, int count) throws IOException {
+        List<SimulatedServer> current = copies.stream().filter(it -> !it.isHeld()).toList();
+        long end = endOfLosableEvents();
+        for (SimulatedServer copy : current) {
+            end =
+                    Math.min(
+                            end,
+                            Objects.requireNonNull(copy.process())
+                                            .store()
+                                            .reader()
+                                            .watermark(partitionId)
+                                    - 5);
+        }
+        copies.forEach(SimulatedServer::hold);
+        for (SimulatedServer copy : current.subList(0, Math.min(count, current.size()))) {
+            lose(copy, firstSequence + world.random().nextInt(8), end - world.random().nextInt(8));
+        }
+        Set<Long> lost = lostAtAll(current);
+        copies.forEach(copy -> excusedAt(copy.index()).addAll(lost));
+    }
+
+    /** Spares the last event of each stream, because the model forbids the reuse of a version. */
+    private long endOfLosableEvents() {
+        Map<String, Long> last = new HashMap<>();
+        for (StoredEvent event : confirmed.eventsOf(partitionId)) {
+            if (event.partitionSequence() >= firstSequence) {
+                last.put(event.streamId(), event.partitionSequence());
+            }
+        }
+        return last.values().stream().min(Long::compare).orElse(firstSequence);
+    }
+
+    private Set<Long> lostAtAll(List<SimulatedServer> copies) {
+        Set<Long> lost = new HashSet<>(excusedAt(copies.getFirst().index()));
+        copies.forEach(copy -> lost.retainAll(excusedAt(copy.index())));
+        return lost;
+    }
+
+    /** Requires a new disk to receive every event that another replica has. */
+    void beforeReplacing(SimulatedServer replaced, List<SimulatedServer> copies) {
+        excused.put(
+                replaced.index(),
+                lostAtAll(copies.stream().filter(it -> !it.equals(replaced)).toList()));
+    }
+
+    private void lose(SimulatedServer server, long from, long end) throws IOException {
+        MemoryDevice disk = server.disk().copy();
+        try (StoreFiles files = StoreFiles.open(disk)) {
+            for (SegmentFile segment : files.segments(world.partitioning().bucketOf(partitionId))) {
+                for (long offset :
+                        offsetsOf(files, segment, from, end, excusedAt(server.index()))) {
+                    var _ = disk.flipBits(segment.id().dataFile(), offset, 1);
+                }
+            }
+            RepairPlan plan =
+                    RepairPlanner.plan(files, Optional.empty(), Optional.of(NOW), _ -> {});
+            world.note("-- node %d accepts %s", server.index(), plan.accepted());
+            if (!plan.lost().isEmpty()) {
+                throw violation("node %d cannot accept %s", server.index(), plan.lost());
+            }
+            IdFile.LOSS.create(disk);
+            var _ = RepairRun.carryOut(files, plan, NOW, _ -> {});
+        }
+        server.disk().setBack(disk.copy());
+    }
+
+    /** Returns an offset in each entry of a range, and adds their sequences to a set. */
+    private List<Long> offsetsOf(
+            StoreFiles files, SegmentFile segment, long from, long end, Set<Long> sequences)
+            throws IOException {
+        List<Long> offsets = new ArrayList<>();
+
+        if (!segment.hasFrames() || !isPlain(files, segment)) {
+            return offsets;
+        }
+        Set<Long> spared = rewrittenIndexes(files);
+        try (FrameWalk frames = files.walk(segment, _ -> {})) {
+            FrameReader frame = frames.frame();
+            while (frames.nextValid()) {
+                // A corrupt header in the open segment could also cost other partitions their end.
+                boolean isStart = frame.kind() == FrameKind.TERM_START && segment.hasSuccessor();
+                if ((frame.kind().hasEvents() || isStart)
+                        && frame.partitionId() == partitionId
+                        && !spared.contains(frame.logIndex())
+                        && Erasure.in(frame) == null // the model knows no lost tombstones
+                        && frame.firstSequence() >= from
+                        && frame.endSequence() <= end) {
+                    offsets.add(frame.fileOffset() + (isStart ? 0 : FrameLayout.HEADER_LENGTH));
+                    LongStream.range(frame.firstSequence(), frame.endSequence())
+                            .forEach(sequences::add);
+                }
+            }
+        }
+
+        return offsets;
+    }
+
+    /**
+     * Returns the indexes of replaced or carried entries, and their predecessors. A repair takes
+     * both copies of such an entry for committed, and fails its verification.
+     */
+    private Set<Long> rewrittenIndexes(StoreFiles files) throws IOException {
+        Set<Long> seen = new HashSet<>();
+        Set<Long> rewritten = new HashSet<>();
+        for (SegmentFile segment : files.segments(world.partitioning().bucketOf(partitionId))) {
+            if (!segment.hasFrames()) {
+                continue;
+            }
+            try (FrameWalk frames = files.walk(segment, _ -> {})) {
+                FrameReader frame = frames.frame();
+                while (frames.nextValid()) {
+                    if (frame.kind().isLogEntry()
+                            && frame.partitionId() == partitionId
+                            && !seen.add(frame.logIndex())) {
+                        rewritten.addAll(List.of(frame.logIndex() - 1, frame.logIndex()));
+                    }
+                }
+            }
+        }
+        return rewritten;
+    }
+
+    /** Returns true if the frames are at their logical offsets in the file. */
+    private static boolean isPlain(StoreFiles files, SegmentFile segment) throws IOException {
+        try (DeviceFile file = files.device().openForReading(segment.id().dataFile())) {
+            return file.compression() == null && files.erasedNanos(segment.id()) == 0;
+        }
+    }
+
+    /** Requires that no replica reports a conflict, and that each store is consistent. */
+    void verify(List<SimulatedServer> copies) throws IOException {
+        for (SimulatedServer copy : copies) {
+            PartitionView view = Objects.requireNonNull(copy.process()).viewOf(partitionId);
+            try (StoreFiles files = StoreFiles.open(copy.disk().copy())) {
+                RepairPlan plan =
+                        RepairPlanner.plan(files, Optional.empty(), Optional.empty(), _ -> {});
+                if (view.conflict() != null || !plan.lost().isEmpty()) {
+                    throw violation("node %d has %s and %s", copy.index(), view, plan.lost());
+                }
+            }
+        }
+    }
+}
