@@ -5,9 +5,6 @@ import io.sierra.cluster.SingleNodeRecovery.Partition;
 import io.sierra.server.cli.store.StoreCommand;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
-import io.sierra.storage.backup.internal.IdFile;
-import io.sierra.storage.io.Device;
-import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -53,9 +50,6 @@ public final class RecoverCommand extends StoreCommand {
                 out().println("nothing was changed");
                 out().flush();
                 return 1;
-            }
-            try (Device device = FileDevice.open(directory)) {
-                IdFile.HISTORY.create(device);
             }
             recovery.leaveCluster();
         }

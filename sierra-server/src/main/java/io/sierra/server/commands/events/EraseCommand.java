@@ -9,7 +9,6 @@ import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
 import io.sierra.server.groups.PositionStreams;
-import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.deadline.internal.PendingDeadline;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.OrderFields;
@@ -19,7 +18,6 @@ import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.read.internal.CheckpointStreamNaming;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -48,9 +46,7 @@ public final class EraseCommand implements ServerCommand {
                 client,
                 (reader, partitionId, watermark, user) -> {
                     EraseOrder tombstone = factory.make(reader, partitionId, watermark, user);
-                    if (tombstone == null
-                            && last == Long.MAX_VALUE
-                            && mayHaveLostEvents(client.node())) {
+                    if (tombstone == null && last == Long.MAX_VALUE) {
                         tombstone =
                                 factory.forLostEvents(client.node(), partitionId, watermark, user);
                     }
@@ -60,14 +56,6 @@ public final class EraseCommand implements ServerCommand {
                     return tombstone;
                 },
                 (stored, out) -> order.write(stored, erasesDeadline.get(), out));
-    }
-
-    /** A cluster node does not know whether another node was restored or repaired. */
-    private static boolean mayHaveLostEvents(Node node) throws IOException {
-        Path directory = Path.of(node.status().directory());
-        return node.clusterStatus() != null
-                || IdFile.HISTORY.of(directory).isPresent()
-                || IdFile.LOSS.of(directory).isPresent();
     }
 
     record EraseTombstoneFactory(StreamOrder order, long first, long last)
@@ -134,7 +122,10 @@ public final class EraseCommand implements ServerCommand {
             return empty(end, partitionId, watermark, user);
         }
 
-        /** Returns a tombstone with an empty range, for events that only a backup may have. */
+        /**
+         * Returns a tombstone with an empty range, for events that only a backup may have. A node
+         * cannot rule out such events, because another node may have been restored or repaired.
+         */
         @Nullable EraseOrder forLostEvents(Node node, int partitionId, long watermark, String user)
                 throws IOException {
             StreamId stream = order.streamId();

@@ -15,9 +15,8 @@ import java.util.UUID;
  */
 public enum IdFile {
     /**
-     * Written by a restore, and by the recovery of a cluster from one node. All copies that are
-     * restored from one target have the same store id, but only one copy may continue a continuous
-     * backup.
+     * Written by a restore. All copies that are restored from one target have the same store id,
+     * but only one copy may continue a continuous backup.
      */
     HISTORY("history-id"),
 
