@@ -307,7 +307,9 @@ class MemoryStore {
         return stored;
     }
 
-    /** Erases an inclusive range of versions, idempotently by id. Returns null if it is empty. */
+    /**
+     * Erases an inclusive range of versions, idempotently by id. May return null if it is empty.
+     */
     @Nullable MemoryTombstone erase(
             String stream, PartitionKey key, long firstVersion, long lastVersion, UUID id)
             throws CommandException {
@@ -335,7 +337,18 @@ class MemoryStore {
             if (firstVersion <= last && lastVersion >= last) {
                 deadlines.remove(new StreamKey(stream, key));
             }
-            return null;
+            int partition = partitionOf(key);
+            PartitionKey owner = keys.getOrDefault(new PartitionScoped<>(partition, stream), key);
+            if (lastVersion != Long.MAX_VALUE || hasCheckpoints || !owner.equals(key)) {
+                return null;
+            }
+            long next = firstVersion < end ? end : 1;
+            long from = end == 0 && firstVersion == 0 ? -1 : firstVersion;
+            byte[] payload =
+                    MemoryTombstone.emptyPayload(
+                            stream, key, next, from, partitions.get(partition).end());
+            MemoryEvent tombstone = storeTombstone(key, id, MemoryTombstone.EVENT_NAME, payload);
+            return note(new MemoryTombstone(stream, next, next - 1, tombstone));
         }
         events.forEach(event -> put(event.erased()));
         MemoryEvent first = events.get(0);

@@ -31,6 +31,13 @@ record MemoryTombstone(String stream, long firstVersion, long lastVersion, Memor
                         + optional("end_sequence", endSequence));
     }
 
+    /** Returns the payload of an erasure up to {@code +} that found no events. */
+    static byte[] emptyPayload(
+            String stream, PartitionKey key, long endVersion, long fromVersion, long watermark) {
+        String fields = optional("from_version", fromVersion) + optional("end_sequence", watermark);
+        return text(stream, key, endVersion, endVersion - 1, watermark, watermark - 1, fields);
+    }
+
     /**
      * Returns the payload of a tombstone that trims a stream.
      *
