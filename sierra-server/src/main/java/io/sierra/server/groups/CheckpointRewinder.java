@@ -2,6 +2,7 @@ package io.sierra.server.groups;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
@@ -108,11 +109,13 @@ final class CheckpointRewinder implements AutoCloseable {
     /** Rewinds the checkpoints that are stored in the available partitions. */
     private PendingCut advance(PendingCut cut, Device directory) {
         Set<Integer> finished = new HashSet<>(cut.finished());
+        ClusterStatus cluster = node.clusterStatus();
         for (int id = 0;
                 id < node.partitioning().partitionCount() && closing.getCount() > 0;
                 id++) {
             if (!finished.contains(id)
-                    && node.subscriptions().problemOf(id) == null
+                    && node.failureOf(id) == null
+                    && (cluster == null || cluster.partitions().get(id).leader() >= 0)
                     && tryRewindAll(id, cut)) {
                 finished.add(id);
             }

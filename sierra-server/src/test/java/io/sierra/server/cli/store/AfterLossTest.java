@@ -3,6 +3,7 @@ package io.sierra.server.cli.store;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.client.EventTypes;
 import io.sierra.client.SierraClient;
@@ -20,8 +21,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -65,6 +69,7 @@ final class AfterLossTest {
     /** The payloads that each processor has handled, after the processor's number. */
     private final Set<String> processed = ConcurrentHashMap.newKeySet();
 
+    private final Map<Integer, Subscription> processors = new HashMap<>();
     private @TempDir Path home;
     private RealCluster cluster;
     private int firstPort;
@@ -95,14 +100,16 @@ final class AfterLossTest {
                 fresh.add("due-" + i);
             }
             startProcessors(application, CONSUMERS / 2, CONSUMERS);
-            requireDelivered(fresh);
+            requireDelivered(application, fresh);
             assertThat(call("ESUBS GROUPS").toString().contains("rewound"))
                     .isEqualTo(procedure.compareTo(Procedure.EARLY_END) >= 0);
         }
-        assertThat(tool("export " + address()).out()).contains("new-").doesNotContain("secret");
+        requireErased(port);
         assertThat(tool("backup target " + address()).exitCode()).isZero();
         assertThat(tool("restore target --dir copy").out()).contains("restored backup");
-        assertThat(tool("dump --dir copy").out()).contains("new-").doesNotContain("secret");
+        try (RealServer copy = RealServer.with(cluster.store, home.resolve("copy"))) {
+            requireErased(copy.address().getPort());
+        }
 
         cluster.stop(0);
         port++;
@@ -165,6 +172,9 @@ final class AfterLossTest {
             CommandLineResult result =
                     tool("cluster recover-partitions --lost 2,3 --yes " + address());
             if (result.exitCode() == 0) {
+                assertThat(call("ESUBS GROUPS").toString())
+                        .as("before a majority of the nodes is back")
+                        .contains("rewound");
                 return;
             }
             assertThat(attempt).as("%s", result).isLessThan(200);
@@ -203,24 +213,49 @@ final class AfterLossTest {
         assertThat(tool("backup target " + address()).exitCode()).isZero();
         Set<String> doomed = append("doomed", 2);
         SierraClient application = SierraClient.builder().nodes("127.0.0.1:" + port).connect();
-        List<Subscription> processors = startProcessors(application, 0, CONSUMERS);
-        requireDelivered(doomed);
-        processors.forEach(Subscription::close);
-        processors.forEach(Subscription::join);
+        startProcessors(application, 0, CONSUMERS);
+        requireDelivered(application, doomed);
+        processors.values().forEach(Subscription::close);
+        processors.values().forEach(Subscription::join);
         startProcessors(application, 0, CONSUMERS / 2);
         return application;
     }
 
-    private List<Subscription> startProcessors(SierraClient application, int first, int end) {
-        return IntStream.range(first, end)
-                .mapToObj(i ->
-                        application
-                                .store(EventTypes.raw())
-                                .processor("p" + i, 1)
-                                .forEach(each ->
-                                        processed.add(
-                                                i + new String(each.event().payload(), UTF_8))))
-                .toList();
+    private void startProcessors(SierraClient application, int first, int end) {
+        IntStream.range(first, end)
+                .forEach(i ->
+                        processors.put(
+                                i,
+                                application
+                                        .store(EventTypes.raw())
+                                        .processor("p" + i, 1)
+                                        .forEach(each ->
+                                                processed.add(
+                                                        i
+                                                                + new String(
+                                                                        each.event().payload(),
+                                                                        UTF_8)))));
+    }
+
+    /** Also follows the advice of a running processor that has stopped before it was rewound. */
+    private boolean hasProcessed(SierraClient application, int number, Set<String> payloads) {
+        Subscription processor = Objects.requireNonNull(processors.get(number));
+        if (processor.state().status() == Subscription.Status.ENDED) {
+            assertThat(number).isLessThan(CONSUMERS / 2);
+            assertThatThrownBy(processor::join).hasMessageContaining("Restart the application");
+            processor.close();
+            startProcessors(application, number, number + 1);
+        }
+        return payloads.stream().allMatch(each -> processed.contains(number + each));
+    }
+
+    private void requireErased(int serverPort) throws IOException {
+        Path file = home.resolve(serverPort + ".jsonl");
+        assertThat(
+                        tool("export --address 127.0.0.1:" + serverPort + " --output " + file)
+                                .exitCode())
+                .isZero();
+        assertThat(file).content().contains("new-").doesNotContain("secret");
     }
 
     private void takeOverBackup() throws Exception {
@@ -231,13 +266,13 @@ final class AfterLossTest {
         }
     }
 
-    private void requireDelivered(Set<String> payloads) throws Exception {
+    private void requireDelivered(SierraClient application, Set<String> payloads) throws Exception {
         for (int i = 0; i < CONSUMERS; i++) {
             drain("g" + i, payloads);
-            String number = Integer.toString(i);
+            int number = i;
             RealCluster.await(
                     "processor " + i + " has handled all events",
-                    () -> payloads.stream().allMatch(each -> processed.contains(number + each)));
+                    () -> hasProcessed(application, number, payloads));
         }
     }
 
