@@ -129,7 +129,7 @@ def measure_storage(cluster: LocalCluster, count: int, minutes: int) -> None:
             worker.poll()
         disk = sum(file.stat().st_blocks * 512 for file in (cluster.directory / "node0").rglob("*") if file.exists())
         retained = retained_bytes(cluster, "stored")
-        print(f"minute {minute}: {worker.rejected:,} rejections, {retained:,} B retained, {disk:,} B of files", flush=True)
+        print(f"minute {minute}: {worker.rejected:,} rejections, {retained:,} B kept, {disk:,} B of files", flush=True)
 
 
 def compare(clusters: dict[str, LocalCluster], count: int, rounds: int) -> None:

@@ -27,6 +27,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.ToLongBiFunction;
@@ -155,9 +156,9 @@ public record Group(
         }
 
         /** Changes the failed streams of one state. */
-        Share changing(State state, UnaryOperator<FailedStream> change) {
+        Share changing(State state, Function<FailedStream, @Nullable FailedStream> change) {
             SortedSet<FailedStream> streams = failed().in(state);
-            return streams.isEmpty() ? this : with(failed().changing(streams, change::apply));
+            return streams.isEmpty() ? this : with(failed().changing(streams, change));
         }
 
         /**

@@ -304,8 +304,10 @@ final class GroupStateStream {
         GroupState state =
                 new GroupState(group, options().with(options().history().neededBy(group)));
 
+        boolean isIncremental =
+                state.failedCount() > 0 && (storesChanges() || !fitsOneRecord(state));
         boolean isStored =
-                state.failedCount() > 0 && (storesChanges() || !fitsOneRecord(state))
+                isIncremental
                         ? tryStoreIncrement(state, limitBytes)
                         : tryStoreComplete(state, limitBytes);
         if (isStored && previous != null) {

@@ -96,12 +96,14 @@ final class CheckpointRewinderTest {
     @Test
     void processor_forgetsItsLostPositionsStartAndParkedEvents() throws Exception {
         String before =
-                "position.0=100\n"
-                        + "position.1=7\n"
-                        + "anchor.0=x\n"
-                        + "note.start=95,7\n"
-                        + "parked.0.79=a\n"
-                        + "parked.0.80=b";
+"""
+position.0=100
+position.1=7
+anchor.0=x
+note.start=95,7
+parked.0.79=a
+parked.0.80=b
+""";
         PartitionKey key = PROCESSOR.defaultPartitionKey();
         BlockingAppend.to(
                 node,

@@ -81,7 +81,8 @@ final class GroupStateStreamTest {
                                     3,
                                     i + 7L,
                                     random.nextLong(1L << 41),
-                                    State.values()[random.nextInt(State.values().length)],
+                                    List.of(State.values())
+                                            .get(random.nextInt(State.values().length)),
                                     random.nextInt(2),
                                     attempts));
         }

@@ -286,12 +286,10 @@ final class GroupRetryTest {
                 """
                 {"names":[],"prefix":"","generation":0,"members":[],"next":[0,0],"owners":[-1,-1],"aside":
                 [{"partition":%d,"next":2,"streams":[{"id":"bad","version":5,"sequence":0,"state":"DUE"}]}]}
-                """;
+                """
+                        .formatted(partition);
         server.appendUnchecked(
-                "$group-g",
-                StreamId.of("$group-g").defaultPartitionKey(),
-                "GroupChanged",
-                state.formatted(partition));
+                "$group-g", StreamId.of("$group-g").defaultPartitionKey(), "GroupChanged", state);
 
         assertThat(a.drain(client)).containsExactly("bad", "bad");
     }
