@@ -134,8 +134,10 @@ final class DivergenceDetector {
             return false;
         }
         long known = log.knownTermAt(index);
-        return known < 0
-                ? term > log.termAt(settled) && !log.isLost(settled)
-                : term != known && !log.isLost(index);
+        if (known >= 0 && (term == known || !log.isLost(index))) {
+            return term != known;
+        }
+        return term > log.termAt(settled)
+                && (!log.isLost(settled) || term > state.highestPossibleTerm());
     }
 }

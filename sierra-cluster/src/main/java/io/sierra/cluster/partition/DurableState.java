@@ -22,6 +22,12 @@ final class DurableState {
     private long promised;
     private long commitIndex;
 
+    /** Last index known to match the log of this term's leader or donor (rule L3). */
+    private long verifiedIndex;
+
+    /** The promised term at startup or at the last replicated write; no lost entry is newer. */
+    private long promisedAtWrite;
+
     /** Number of writes requested so far. */
     private long writes;
 
@@ -35,6 +41,7 @@ final class DurableState {
         this.log = log;
         this.actions = actions;
         this.promised = Math.max(promised, log.end().term()); // rule T2a
+        this.promisedAtWrite = this.promised;
         assert commitIndex <= log.end().index()
                 : "the commit index is past the end of the log: " + commitIndex;
         this.commitIndex = commitIndex;
@@ -50,6 +57,7 @@ final class DurableState {
         assert term > promised
                 : "T3: the promised term must increase, not go from " + promised + " to " + term;
         promised = term;
+        verifiedIndex = 0;
         actions.writePromise(term);
         writes++;
     }
@@ -80,6 +88,15 @@ final class DurableState {
 
     // ---- Log entries
 
+    /** Returns an upper bound for the terms of all entries, including lost entries (rule L1). */
+    long highestPossibleTerm() {
+        return log.isLost(log.end().index()) ? promisedAtWrite : log.end().term();
+    }
+
+    void onDonorChanged() {
+        verifiedIndex = 0;
+    }
+
     /** Returns true if the entries after {@code previous} can be read without a long search. */
     boolean isReadableAfter(long previous) {
         return log.isTermAtHand(previous) && log.isAtHand(previous + 1);
@@ -91,6 +108,7 @@ final class DurableState {
      */
     boolean contains(LogPoint point) {
         return point.index() <= settledIndex()
+                || (point.term() < 0 && point.index() <= verifiedIndex)
                 || (point.index() <= log.end().index()
                         && log.termAt(point.index()) == point.term());
     }
@@ -108,6 +126,7 @@ final class DurableState {
             long lastOfEntry = before + entry.span();
             matched = Math.clamp(settledIndex(), before, lastOfEntry);
             if (entry.isLost()) {
+                matched = Math.clamp(verifiedIndex, matched, lastOfEntry);
                 matched = lastKept(matched, lastOfEntry, entries.subList(i, entries.size()));
             }
             while (!entry.isLost()
@@ -120,6 +139,7 @@ final class DurableState {
                         matched, dropPrefix(entries.subList(i, entries.size()), matched - before));
             }
         }
+        verifiedIndex = Math.max(verifiedIndex, matched);
         return matched;
     }
 
@@ -163,11 +183,13 @@ final class DurableState {
         assert entries.getFirst().term() <= promised : "A2: entry term exceeds the promised term";
         assert previousIndex >= log.lastGoneIndex() : "X5: expired entries must not be replaced";
         int written = log.write(previousIndex + 1, entries);
+        promisedAtWrite = promised;
         if (written < 0) {
             return BROKEN_CHAIN;
         }
         writes++;
-        return lastIndexOf(previousIndex, entries.subList(0, written));
+        verifiedIndex = lastIndexOf(previousIndex, entries.subList(0, written));
+        return verifiedIndex;
     }
 
     /** Returns the last index that the entries cover; an expired range covers several (rule X5). */

@@ -206,11 +206,17 @@ final class LogReplicator {
     private List<ReplicaLog.Entry> replaceLostRun(
             LeaderState leading, MemberProgress progress, List<ReplicaLog.Entry> own) {
         List<ReplicaLog.Entry> entries = own;
-        if (progress.next <= state.commitIndex() && !own.getFirst().hasGuessedEnd()) {
+        // An older release goes offline if it is asked for entries that it has lost too (M8).
+        if (!log.toSend(own).isEmpty() && !own.getFirst().hasGuessedEnd()) {
             long since = clock.now() - DONOR_ELECTIONS * clock.times().election();
+            progress.relay.start(progress.next - 1, clock.now());
+            // Donors send only committed entries, and the commit may depend on this member.
+            boolean mayWait =
+                    progress.next <= state.commitIndex() || progress.relay.startedAfter(since);
             List<MemberProgress> donors =
                     leading.members().stream()
                             .filter(it -> !it.isSilentSince(since) && it.mayBeAheadOf(progress))
+                            .filter(it -> mayWait || progress.relay.hasAnswerOf(it))
                             .toList();
             Message.Fetch fetch = new Message.Fetch(state.promised(), progress.next - 1);
             entries = progress.relay.replace(own, fetch, donors, actions);
@@ -274,6 +280,13 @@ final class LogReplicator {
             progress.received(
                     clock.now() - ack.round().sentAtMillis() < clock.times().heartbeat() / 2);
         } else if (ack.round().number() >= progress.rewindRound) {
+            // After a restart, a member cannot match a lost entry that it has acknowledged (L3).
+            if (ack.match() < progress.match
+                    && ack.last() >= progress.match
+                    && log.isTermAtHand(progress.match)
+                    && log.isLost(progress.match)) {
+                progress.match = ack.match();
+            }
             long next = Math.max(ack.match(), progress.match) + 1;
             if (progress.rewindIndex == next) {
                 // The member's disk may be full.

@@ -12,6 +12,24 @@ final class LostRunRelay {
     private final Map<Member, List<Entry>> answers = new HashMap<>();
 
     private long previous = -1;
+    private long startMillis;
+
+    /** Starts to collect the entries after an index, unless that is already in progress. */
+    void start(long previousIndex, long nowMillis) {
+        if (previous != previousIndex) {
+            previous = previousIndex;
+            startMillis = nowMillis;
+            answers.clear();
+        }
+    }
+
+    boolean startedAfter(long millis) {
+        return startMillis > millis;
+    }
+
+    boolean hasAnswerOf(MemberProgress donor) {
+        return answers.containsKey(donor.member);
+    }
 
     /** Records an answer as far as the donor's log is known to match; returns false if unwanted. */
     boolean onFetched(MemberProgress donor, Message.Fetched fetched) {
@@ -30,10 +48,6 @@ final class LostRunRelay {
             Message.Fetch fetch,
             List<MemberProgress> donors,
             ReplicaActions actions) {
-        if (previous != fetch.from()) {
-            previous = fetch.from();
-            answers.clear();
-        }
         List<Entry> best = own;
 
         for (MemberProgress donor : donors) {
@@ -46,7 +60,7 @@ final class LostRunRelay {
             best = answer.getFirst().span() < best.getFirst().span() ? answer : best;
         }
         for (MemberProgress donor : donors) {
-            if (!answers.containsKey(donor.member)) {
+            if (!hasAnswerOf(donor)) {
                 best = List.of();
                 if (donor.match > previous) {
                     actions.send(donor.member, fetch);

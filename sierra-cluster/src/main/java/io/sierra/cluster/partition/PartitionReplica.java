@@ -613,6 +613,7 @@ public final class PartitionReplica {
             rejectDonor(best);
         } else if (!best.equals(candidate.donor)) {
             candidate.donor = best;
+            state.onDonorChanged();
             actions.send(best, new Message.Fetch(state.promised(), state.commitIndex()));
         }
     }
@@ -728,11 +729,18 @@ public final class PartitionReplica {
             return;
         }
         divergence.onLeaderMatched();
+        long settled = state.settledIndex();
         long match = store(previous.index(), append.entries()); // may be before the log's end (A5)
         if (match == DurableState.BROKEN_CHAIN) {
             return;
         }
-        long committed = Math.min(append.watermark(), match);
+        // A message that lies within a local lost run proves nothing about earlier entries (L1).
+        boolean isUnproven =
+                previous.index() > state.commitIndex()
+                        && match <= settled
+                        && log.isLost(previous.index())
+                        && log.isLost(match);
+        long committed = isUnproven ? 0 : Math.min(append.watermark(), match);
         long term = state.promised();
         boolean isAnswered = append.entries().isEmpty() && isLastAnswered(term, append.round());
         lastAnswered = append.round();

@@ -3,6 +3,10 @@ package io.sierra.cluster.replica;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.sierra.cluster.partition.ReplicaLog;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
@@ -15,6 +19,7 @@ import io.sierra.storage.TestOptions;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.ReplicatedLogs;
 import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.io.AtomicFile;
@@ -30,11 +35,13 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 final class StoreBackedLogTest {
     private static final StreamId PERSON = StreamId.of("person");
@@ -127,8 +134,12 @@ final class StoreBackedLogTest {
     }
 
     private ManuallySteppedReplica open() throws IOException {
+        return open(new MemoryDevice());
+    }
+
+    private ManuallySteppedReplica open(MemoryDevice disk) throws IOException {
         return ManuallySteppedReplica.open(
-                new MemoryDevice(),
+                disk,
                 OPTIONS,
                 SegmentLengths.DEFAULT,
                 () -> Instant.ofEpochMilli(nowMillis),
@@ -200,6 +211,52 @@ final class StoreBackedLogTest {
 
             assertThat(follower.write(3, leader.entriesFrom(3))).isNegative();
             assertThat(follower.end().index()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void receivedLostRun_inAnOldSegment_isRememberedAfterARestart() throws IOException {
+        MemoryDevice disk = new MemoryDevice();
+        try (ManuallySteppedReplica replica = open(disk)) {
+            BucketStore bucket = bucketOf(replica);
+            StoreBackedLog log = logWithEvents(bucket, 0);
+            assertThat(bucket.replicatedLogs().mayLackVersions(0)).isFalse();
+            assertThat(log.write(1, List.of(lost(2, 7)))).isOne();
+            while (bucket.status().segments() < 4) {
+                append(bucket, log, PERSON.defaultPartitionKey(), PERSON, new byte[4_000]);
+                while (replica.step(random)) {
+                    nowMillis++;
+                }
+            }
+        }
+        try (ManuallySteppedReplica replica = open(disk)) {
+            assertThat(bucketOf(replica).replicatedLogs().mayLackVersions(0)).isTrue();
+        }
+    }
+
+    @Test
+    void lostRun_thatReplacesEvents_warnsWithTheirSequences() throws IOException {
+        Logger logger = (Logger) LoggerFactory.getLogger(ReplicatedLogs.class);
+        Level level = logger.getLevel();
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.list = new CopyOnWriteArrayList<>();
+        lines.start();
+        logger.addAppender(lines);
+        logger.setLevel(Level.WARN);
+        try (ManuallySteppedReplica leader = open();
+                ManuallySteppedReplica follower = open()) {
+            StoreBackedLog log = logWithEvents(bucketOf(follower), 0);
+            assertThat(log.write(1, logWithEvents(bucketOf(leader), 2).entriesFrom(1)))
+                    .isEqualTo(2);
+
+            assertThat(log.write(1, List.of(lost(5, 7)))).isOne();
+
+            assertThat(lines.list)
+                    .anyMatch(
+                            it -> it.getFormattedMessage().contains("events 0 to 1 are replaced"));
+        } finally {
+            logger.setLevel(level);
+            logger.detachAppender(lines);
         }
     }
 

@@ -7,6 +7,8 @@ import io.sierra.storage.Features;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Device;
 import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.Checkpoint;
@@ -25,7 +27,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -44,6 +48,9 @@ public final class ReplicatedLogs implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicatedLogs.class);
     private static final PartitionKey NO_KEY = new PartitionKey(0, 0);
 
+    /** Name prefix of the file that marks a partition which has received a lost run (rule L6). */
+    private static final String GAP_MARKER = "gap-";
+
     private final int bucketId;
     private final IntFunction<PartitionLog> logs;
     private final BucketWriter writer;
@@ -58,6 +65,11 @@ public final class ReplicatedLogs implements AutoCloseable {
 
     /** Whether a repair has accepted a loss in this store. */
     private final boolean hasAcceptedLoss;
+
+    private final Device device;
+
+    /** By partition: whether its {@link #GAP_MARKER} may have existed when it was first needed. */
+    private final Map<Integer, Boolean> gapMarkers = new HashMap<>();
 
     ReplicatedLogs(
             int bucketId,
@@ -74,16 +86,17 @@ public final class ReplicatedLogs implements AutoCloseable {
         this.staged = staged;
         this.stored = new LogEntryReader(bucketId, files, archive);
         this.features = files.features();
-        this.hasAcceptedLoss = hasAcceptedLoss(files);
+        this.device = files.device();
+        this.hasAcceptedLoss = mayExist(device, "loss-id");
         this.hidden = hidden;
         this.confirmed = confirmed;
         this.reader =
                 new FrameReader(files.segment(bucketId, 0), "a new frame", MemorySegment.NULL);
     }
 
-    private static boolean hasAcceptedLoss(BucketFiles files) {
+    private static boolean mayExist(Device device, String marker) {
         try {
-            return files.device().exists("loss-id");
+            return device.exists(marker);
         } catch (IOException _) {
             return true; // only causes additional checks
         }
@@ -92,7 +105,24 @@ public final class ReplicatedLogs implements AutoCloseable {
     /** Returns true if a partition may have stream versions that this replica does not know. */
     @Internal
     public boolean mayLackVersions(int partitionId) {
-        return hasAcceptedLoss || log(partitionId).hasLostRuns();
+        return hasAcceptedLoss
+                || log(partitionId).hasLostRuns()
+                || gapMarkers.computeIfAbsent(partitionId, id -> mayExist(device, GAP_MARKER + id));
+    }
+
+    /** Records a lost run durably, because startup does not read the frames of older segments. */
+    private boolean tryMarkGap(int partitionId) {
+        try {
+            if (device.exists(GAP_MARKER + partitionId)) {
+                device.syncDirectory(""); // an earlier attempt may have failed at this step
+            } else {
+                AtomicFile.write(device, GAP_MARKER + partitionId, new byte[0]);
+            }
+            return true;
+        } catch (IOException e) {
+            LOG.error("cannot record an accepted loss of partition {}", partitionId, e);
+            return false;
+        }
     }
 
     /** Thrown if a replicated entry does not continue the local log. */
@@ -242,6 +272,7 @@ public final class ReplicatedLogs implements AutoCloseable {
         UnconfirmedEntry added = UnconfirmedEntry.of(reader);
         String neededFeature = deletionFeature(added.erasure());
         if ((reader.hasLongStreamId() && !tryEnable(Features.LONG_IDS))
+                || (entry.kind() == FrameKind.LOST && !tryMarkGap(log.partitionId()))
                 || (neededFeature != null && !tryEnable(neededFeature))) {
             buffer.position(start);
             return false;
@@ -394,7 +425,7 @@ public final class ReplicatedLogs implements AutoCloseable {
                     .forEach(this::drop);
             long end = log.nextSequence();
             log.dropFrom(entry.logIndex());
-            logReplacedEvents(log, end);
+            logReplacedEvents(log, end, entry.kind());
         }
         log.append(added, digest);
         if (entry.kind() == FrameKind.CONFIGURATION) {
@@ -418,8 +449,17 @@ public final class ReplicatedLogs implements AutoCloseable {
      * Logs replaced events. They were usually never acknowledged, unless a disk was restored from a
      * copy that was made just after the acknowledgement.
      */
-    private void logReplacedEvents(PartitionLog log, long end) {
-        if (log.nextSequence() < end) {
+    private void logReplacedEvents(PartitionLog log, long end, FrameKind replacement) {
+        if (log.nextSequence() < end && replacement == FrameKind.LOST) {
+            LOG.warn(
+                    "partition {}: events {} to {} are replaced by a loss that another node has"
+                            + " accepted. They may have been acknowledged, and this node may have"
+                            + " the last copy; save them with `sierradb dump --bucket {} --events`",
+                    log.partitionId(),
+                    log.nextSequence(),
+                    end - 1,
+                    bucketId);
+        } else if (log.nextSequence() < end) {
             LOG.info(
                     "partition {}: events {} to {} were not known to be committed and are replaced"
                             + " by the leader's events; `sierradb dump --bucket {} --events` shows"

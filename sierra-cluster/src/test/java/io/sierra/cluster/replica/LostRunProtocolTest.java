@@ -1,0 +1,254 @@
+package io.sierra.cluster.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.cluster.partition.Configuration;
+import io.sierra.cluster.partition.CopyLimits;
+import io.sierra.cluster.partition.LogPoint;
+import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.partition.Message;
+import io.sierra.cluster.partition.PartitionReplica;
+import io.sierra.cluster.partition.ReplicaActions;
+import io.sierra.cluster.partition.ReplicaLog.Entry;
+import io.sierra.cluster.partition.Times;
+import io.sierra.storage.ManuallySteppedReplica;
+import io.sierra.storage.TestOptions;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.segment.EncodedEntry;
+import io.sierra.storage.segment.LostEntries;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Sends single messages to replica A, whose log starts with two entries of an old term. */
+final class LostRunProtocolTest {
+    private static final Member A = new Member(0, 1);
+    private static final Member B = new Member(1, 1);
+    private static final Member C = new Member(2, 1);
+    private static final long OLD = 1_024;
+    private static final long NEW = 2_049;
+
+    private final ManuallySteppedReplica store;
+    private final BucketStore bucket;
+    private final StoreBackedLog log;
+    private final List<Message> toB = new ArrayList<>();
+    private final List<Message> toC = new ArrayList<>();
+    private long now = 10_000;
+
+    LostRunProtocolTest() throws IOException {
+        store =
+                ManuallySteppedReplica.open(
+                        new MemoryDevice(),
+                        TestOptions.smallSegments(1, 1),
+                        SegmentLengths.DEFAULT,
+                        () -> Instant.ofEpochSecond(1_700_000_000L),
+                        new Random(1));
+        bucket = store.store().buckets().getFirst().store();
+        log = new StoreBackedLog(0, bucket, /* recentBytes= */ 1 << 20);
+        log.allowLostRuns(true);
+        assertThat(log.writeConfiguration(OLD, new Configuration(List.of(A, B, C), 0))).isTrue();
+        assertThat(log.writeStart(OLD)).isTrue();
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        store.close();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, true", "3, true", "1, false", "3, false"})
+    void newerEntryAtALostIndex_isAConflict(long commitIndex, boolean hasSuccessor)
+            throws IOException {
+        loseThirdEntry();
+        if (hasSuccessor) {
+            assertThat(log.writeStart(OLD)).isTrue();
+        }
+        PartitionReplica replica = start(commitIndex);
+
+        append(replica, NEW, new LogPoint(NEW, 3), 3);
+
+        assertThat(replica.watermark()).isEqualTo(commitIndex);
+        assertThat(replica.divergedFrom()).isPositive();
+    }
+
+    @Test
+    void heartbeatAtALostIndex_commitsNothing() throws IOException {
+        loseThirdEntry();
+        assertThat(log.writeStart(OLD)).isTrue();
+        PartitionReplica replica = start(1);
+
+        append(replica, NEW, new LogPoint(OLD, 3), 4);
+        assertThat(replica.watermark()).isOne();
+        append(replica, NEW, new LogPoint(OLD, 4), 4);
+        assertThat(replica.watermark()).isEqualTo(4);
+    }
+
+    @Test
+    void verifiedEntry_matchesALostEntry_onlyInTheSameTerm() throws IOException {
+        PartitionReplica replica = start(1);
+        append(replica, NEW, new LogPoint(OLD, 2), 1);
+
+        append(replica, NEW, new LogPoint(-1, 2), 1);
+        assertThat(((Message.Ack) toB.getLast()).ok()).isTrue();
+        append(replica, NEW + 1_024, new LogPoint(-1, 2), 1);
+        assertThat(((Message.Ack) toB.getLast()).ok()).isFalse();
+    }
+
+    @Test
+    void verifiedEntry_isNotReplacedByALostRun() throws IOException {
+        PartitionReplica replica = start(1);
+        append(replica, NEW, new LogPoint(OLD, 2), 1);
+
+        append(replica, NEW, new LogPoint(OLD, 1), 1, lost(2, 3));
+
+        assertThat(log.isLost(2)).isFalse();
+        assertThat(log.isLost(3)).isTrue();
+    }
+
+    @Test
+    void memberThatRejectsAnAcknowledgedRun_isSentEarlierEntries() throws IOException {
+        PartitionReplica leader = lead();
+        answer(leader, B, true, 3);
+        toB.clear();
+
+        deliver(
+                leader,
+                B,
+                new Message.Ack(
+                        leader.term(), new Message.Round(99, now), leader.term(), false, 1, 3));
+
+        assertThat(((Message.Append) toB.getFirst()).previous().index()).isOne();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false", "true"})
+    void lostEntries_areFetchedOnlyIfAllNodesSupportThem(boolean isAllowed) throws IOException {
+        log.allowLostRuns(isAllowed);
+        PartitionReplica leader = lead();
+        answer(leader, B, true, 4);
+
+        answer(leader, C, false, 2);
+
+        assertThat(toB.contains(new Message.Fetch(leader.term(), 2))).isEqualTo(isAllowed);
+    }
+
+    @Test
+    void runAboveTheCommitIndex_waitsForADonor_butNotForever() throws IOException {
+        PartitionReplica leader = lead();
+        answer(leader, B, true, 3);
+        answer(leader, C, false, 2);
+        assertThat(toB).contains(new Message.Fetch(leader.term(), 2));
+        assertThat(toC).noneMatch(LostRunProtocolTest::hasLostRun);
+
+        for (int i = 0; i < 30; i++) {
+            now += Times.DEFAULT.heartbeat();
+            answer(leader, B, true, 3);
+            answer(leader, C, true, 2);
+        }
+
+        assertThat(toC).anyMatch(LostRunProtocolTest::hasLostRun);
+    }
+
+    private static boolean hasLostRun(Message message) {
+        return message instanceof Message.Append append
+                && append.entries().stream().anyMatch(Entry::isLost);
+    }
+
+    private static Entry lost(long first, long last) {
+        return new ReplicatedEntry(
+                EncodedEntry.ofLost(new LostEntries(0, first, last, OLD, 0, 1, 0, 7, List.of())));
+    }
+
+    private void loseThirdEntry() {
+        assertThat(log.write(3, List.of(lost(3, 3)))).isOne();
+    }
+
+    private PartitionReplica start(long commitIndex) throws IOException {
+        ReplicaActions actions =
+                new ReplicaActions() {
+                    @Override
+                    public void send(Member to, Message message) {
+                        (to.equals(B) ? toB : toC).add(message);
+                    }
+
+                    @Override
+                    public void writePromise(long promised) {}
+
+                    @Override
+                    public void onStoppedLeading() {}
+                };
+        sync();
+        log.confirm(commitIndex);
+        return new PartitionReplica(
+                A,
+                log,
+                actions,
+                Times.DEFAULT,
+                new Random(1),
+                CopyLimits.NONE,
+                OLD,
+                commitIndex,
+                now);
+    }
+
+    /** Elects A, with a lost run at index 3 and its START entry at index 4. */
+    private PartitionReplica lead() throws IOException {
+        loseThirdEntry();
+        PartitionReplica replica = start(1);
+        now = replica.dueAt();
+        replica.onTick(now);
+        deliver(replica, B, new Message.ProbeOk(OLD, OLD, log.end(), false));
+        deliver(replica, B, new Message.Promise(replica.term(), replica.term(), log.end()));
+        assertThat(replica.isLeading()).isTrue();
+        return replica;
+    }
+
+    private void append(
+            PartitionReplica replica,
+            long term,
+            LogPoint previous,
+            long watermark,
+            Entry... entries)
+            throws IOException {
+        now++;
+        deliver(
+                replica,
+                B,
+                new Message.Append(
+                        term, new Message.Round(now, now), previous, List.of(entries), watermark));
+    }
+
+    private void answer(PartitionReplica leader, Member from, boolean ok, long last)
+            throws IOException {
+        Message.Round round =
+                (from.equals(B) ? toB : toC)
+                        .stream()
+                                .filter(it -> it instanceof Message.Append)
+                                .map(it -> ((Message.Append) it).round())
+                                .toList()
+                                .getLast();
+        deliver(leader, from, new Message.Ack(leader.term(), round, leader.term(), ok, last, last));
+    }
+
+    private void deliver(PartitionReplica replica, Member from, Message message)
+            throws IOException {
+        replica.onMessage(now, from, message);
+        sync();
+        replica.onSynced(now, replica.writes());
+        replica.flush(now);
+    }
+
+    private void sync() throws IOException {
+        bucket.write();
+        bucket.sync();
+        bucket.drainStaged((_, _) -> {});
+    }
+}
