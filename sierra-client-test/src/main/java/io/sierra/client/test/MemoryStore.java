@@ -339,7 +339,10 @@ class MemoryStore {
             }
             int partition = partitionOf(key);
             PartitionKey owner = keys.getOrDefault(new PartitionScoped<>(partition, stream), key);
-            if (lastVersion != Long.MAX_VALUE || hasCheckpoints || !owner.equals(key)) {
+            if (lastVersion != Long.MAX_VALUE
+                    || hasCheckpoints
+                    || !owner.equals(key)
+                    || (firstVersion > 0 && !all.isEmpty())) {
                 return null;
             }
             long next = firstVersion < end ? end : 1;

@@ -102,6 +102,16 @@ class ClientErasureTest {
     }
 
     @Test
+    void erase_afterTheLastEvent_storesNoTombstone() {
+        append(4);
+        client.erase(stream, 4, Long.MAX_VALUE, request);
+        client.erase(stream, 100, Long.MAX_VALUE, request);
+
+        // A stored tombstone would make this request a duplicate.
+        assertThat(client.erase(stream, request)).isEqualTo(new Erased(stream, 4, 0, 3));
+    }
+
+    @Test
     void append_afterErase_continuesVersions() {
         append(2);
         assertThat(client.erase(stream, request)).isEqualTo(new Erased(stream, 2, 0, 1));

@@ -504,10 +504,10 @@ final class LaterTombstoneScanner {
         boolean isChanged = false;
         int count = 0;
         for (int shard = 0; shard < spool.erasureShards(); shard++) {
-            Erasures erasures = erasuresIn(shard);
-            count += erasures.count();
+            ShardErasures erasures = erasuresIn(shard);
+            count += erasures.count;
             for (SegmentCopy copy : manifest.segments()) {
-                isChanged |= !erasures.isEmpty() && apply(erasures, copy, device, nowNanos);
+                isChanged |= erasures.count > 0 && apply(erasures, copy, device, nowNanos);
             }
         }
         if (count > 0) {
@@ -516,22 +516,55 @@ final class LaterTombstoneScanner {
         return isChanged;
     }
 
-    private Erasures erasuresIn(int shard) throws IOException {
-        Erasures erasures = new Erasures();
+    /** The erasures of one shard of the spool. */
+    private static final class ShardErasures {
+        private final Erasures exact = new Erasures();
+
+        /** These ranges may span a stream that has the same id and another partition key. */
+        private final Map<RestoredStream, List<Erasure>> widened = new HashMap<>();
+
+        private int count;
+
+        void add(Tombstone tombstone) {
+            count++;
+            if (tombstone.covered().equals(tombstone.erasure())) {
+                exact.add(tombstone.covered().withNumber(count));
+            } else {
+                widened.computeIfAbsent(tombstone.stream(), _ -> new ArrayList<>(1))
+                        .add(tombstone.covered());
+            }
+        }
+
+        boolean covers(FrameReader event) {
+            var stream =
+                    new RestoredStream(event.partitionId(), event.streamId(), event.partitionKey());
+            for (Erasure range : widened.getOrDefault(stream, List.of())) {
+                if (range.firstVersion() <= event.streamVersion()
+                        && event.streamVersion() <= range.lastVersion()
+                        && event.partitionSequence() <= range.lastSequence()) {
+                    return true;
+                }
+            }
+            return exact.concern(event);
+        }
+    }
+
+    private ShardErasures erasuresIn(int shard) throws IOException {
+        ShardErasures erasures = new ShardErasures();
         Set<Tombstone> distinct = new HashSet<>();
         spool.read(
                 shard,
                 spool.erasureShards(),
                 tombstone -> {
                     if (tombstone.erasure().expiry() == null && distinct.add(tombstone)) {
-                        erasures.add(tombstone.covered().withNumber(distinct.size()));
+                        erasures.add(tombstone);
                     }
                 },
                 _ -> {});
         return erasures;
     }
 
-    private boolean apply(Erasures erasures, SegmentCopy copy, Device device, long nowNanos)
+    private boolean apply(ShardErasures erasures, SegmentCopy copy, Device device, long nowNanos)
             throws IOException {
         try {
             return rewrite(erasures, copy, device, nowNanos);
@@ -544,10 +577,10 @@ final class LaterTombstoneScanner {
         }
     }
 
-    private boolean rewrite(Erasures erasures, SegmentCopy copy, Device device, long nowNanos)
+    private boolean rewrite(ShardErasures erasures, SegmentCopy copy, Device device, long nowNanos)
             throws IOException {
         SegmentId id = manifest.idOf(copy);
-        SegmentEraser eraser = new SegmentEraser(id, erasures::concern, /* isDead= */ _ -> false);
+        SegmentEraser eraser = new SegmentEraser(id, erasures::covers, /* isDead= */ _ -> false);
         if (!copy.damages().isEmpty()) {
             var _ = eraser.passingDamage();
         }

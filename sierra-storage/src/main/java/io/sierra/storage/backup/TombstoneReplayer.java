@@ -178,6 +178,9 @@ final class TombstoneReplayer {
         if (selected != LaterDeletions.ALL) {
             // Warnings come first, because the report may be truncated.
             forEachShard(() -> reportRevivedTrims(/* warns= */ true));
+            if (selected == LaterDeletions.NONE) {
+                forEachShard(this::reportPossiblyRevivedErasures);
+            }
             forEachShard(() -> reportRevivedTrims(/* warns= */ false));
             for (Tombstone tombstone : prefixes) {
                 if (tombstone.erasure().expiry() instanceof Expiry.Prefix(String prefix, _)
@@ -192,13 +195,30 @@ final class TombstoneReplayer {
     private void reportRevivedErasures() {
         for (Tombstone tombstone : erasures) {
             Erasure erasure = tombstone.erasure();
-            if (selected == LaterDeletions.NONE
-                    && erasure.firstSequence() < ends[erasure.partitionId()]) {
+            if (selected == LaterDeletions.NONE && namesRestoredEvents(erasure)) {
                 listener.skipped(
                         describe(erasure.streamId(), erasure.firstVersion(), erasure.lastVersion())
                                 + "; WARNING: the erased data is restored");
             }
         }
+    }
+
+    /** Reports the erasures that can cover restored events only if these were lost or trimmed. */
+    private void reportPossiblyRevivedErasures() {
+        for (Tombstone tombstone : erasures) {
+            Erasure erasure = tombstone.erasure();
+            long end = ends[erasure.partitionId()];
+            if (!namesRestoredEvents(erasure) && tombstone.covered().firstSequence() < end) {
+                listener.skipped(
+                        "%s: erasure from version %d; WARNING: any erased data that the backup has is restored"
+                                .formatted(erasure.streamId(), tombstone.covered().firstVersion()));
+            }
+        }
+    }
+
+    private boolean namesRestoredEvents(Erasure erasure) {
+        return erasure.firstVersion() <= erasure.lastVersion()
+                && erasure.firstSequence() < ends[erasure.partitionId()];
     }
 
     private static String describe(StreamId stream, long firstVersion, long lastVersion) {

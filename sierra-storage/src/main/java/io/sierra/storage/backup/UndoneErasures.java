@@ -46,6 +46,10 @@ final class UndoneErasures {
                     covered, key, /* user= */ null, covered.firstVersion(), /* endSequence= */ -1);
         }
 
+        private boolean isOfDeadline() {
+            return covered.streamId().toString().startsWith(Deadline.PREFIX);
+        }
+
         private Tombstone upTo(Event last) {
             return new Tombstone(
                     new Erasure(
@@ -98,6 +102,9 @@ final class UndoneErasures {
     /** The erasures that the store may lack. */
     private final Map<RestoredStream, List<Tombstone>> candidates = new HashMap<>();
 
+    /** The candidates that an earlier takeover saved. */
+    private final List<Tombstone> saved = new ArrayList<>();
+
     /** The streams of the candidates that have events in the store. */
     private final Set<RestoredStream> nonEmpty = new HashSet<>();
 
@@ -120,13 +127,21 @@ final class UndoneErasures {
         Set<String> problems = new LinkedHashSet<>(target.contents().problems());
         UndoneErasures search = new UndoneErasures(target, problems::add);
         List<Tombstone> undone = search.findIn(base);
-        if (!undone.isEmpty() || !search.fileNames().isEmpty()) {
-            search.save(base.id() + "." + history + SUFFIX, undone);
+        // A lagging partition cannot show that its erasures were repeated.
+        List<Tombstone> kept =
+                Stream.concat(
+                                undone.stream(),
+                                search.saved.stream()
+                                        .filter(old -> lagging.contains(old.covered.partitionId())))
+                        .distinct()
+                        .toList();
+        if (!kept.isEmpty() || !search.fileNames().isEmpty()) {
+            search.save(base.id() + "." + history + SUFFIX, kept);
         }
         List<String> commands =
                 undone.stream()
-                        .map(search::commandFor)
-                        .filter(line -> !line.isEmpty())
+                        .filter(tombstone -> !tombstone.isOfDeadline())
+                        .map(UndoneErasures::commandFor)
                         .distinct()
                         .toList();
         if (!commands.isEmpty()) {
@@ -137,6 +152,7 @@ final class UndoneErasures {
                         + "  "
                             + String.join("\n  ", commands));
         }
+        search.reportDeadlines(undone, listener);
         search.candidates.keySet().stream()
                 .map(RestoredStream::partitionId)
                 .filter(lagging::contains)
@@ -256,25 +272,35 @@ final class UndoneErasures {
                 : ofStream.stream().filter(tombstone -> event.isIn(tombstone.covered)).toList();
     }
 
+    private static String commandFor(Tombstone tombstone) {
+        Erasure range = tombstone.covered;
+        return "EERASE %s %s %s PARTITION_KEY %s"
+                .formatted(
+                        quoted(range.streamId()),
+                        range.firstVersion(),
+                        range.lastVersion(),
+                        tombstone.key);
+    }
+
     /**
-     * Returns an empty string for records that the server erases with the events of their stream.
+     * Reports the deadlines of streams without events. Other deadlines are erased with the events.
      */
-    private String commandFor(Tombstone tombstone) {
-        StreamId stream = tombstone.covered.streamId();
-        String range = tombstone.covered.firstVersion() + " " + tombstone.covered.lastVersion();
-        if (stream.toString().startsWith(Deadline.PREFIX)) {
-            RestoredStream owner =
-                    new RestoredStream(
-                            tombstone.covered.partitionId(),
-                            Deadline.streamOf(stream),
-                            tombstone.key);
-            if (!candidates.containsKey(owner) || nonEmpty.contains(owner)) {
-                return "";
-            }
-            stream = owner.id();
-            range = "- +";
-        }
-        return "EERASE %s %s PARTITION_KEY %s".formatted(quoted(stream), range, tombstone.key);
+    private void reportDeadlines(List<Tombstone> undone, BackupListener listener) {
+        undone.stream()
+                .filter(Tombstone::isOfDeadline)
+                .map(tombstone ->
+                        new RestoredStream(
+                                tombstone.covered.partitionId(),
+                                Deadline.streamOf(tombstone.covered.streamId()),
+                                tombstone.key))
+                .filter(owner -> candidates.containsKey(owner) && !nonEmpty.contains(owner))
+                .distinct()
+                .forEach(owner ->
+                        listener.warning(
+                                ("WARNING: an erased deadline is readable again. Run the following"
+                                     + " command only if %1$s still has no events, because it"
+                                     + " erases them too: EERASE %1$s - + PARTITION_KEY %2$s")
+                                        .formatted(quoted(owner.id()), owner.key())));
     }
 
     /** Quotes a stream id for the prompt of redis-cli. */
@@ -426,12 +452,14 @@ final class UndoneErasures {
                     && (name.startsWith(backupId + ".") || name.compareTo(backupId) < 0)) {
                 ByteBuffer in = read(name);
                 while (in.hasRemaining()) {
-                    addCandidate(
+                    Tombstone tombstone =
                             Objects.requireNonNull(
                                     erasureIn(
                                             in.getInt(),
                                             in.getLong(),
-                                            DeltaRecords.bytes(in, in.getInt()))));
+                                            DeltaRecords.bytes(in, in.getInt())));
+                    saved.add(tombstone);
+                    addCandidate(tombstone);
                 }
                 return;
             }

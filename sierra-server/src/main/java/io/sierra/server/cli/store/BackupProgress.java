@@ -170,7 +170,8 @@ final class BackupProgress implements BackupListener, AutoCloseable {
                 backupId,
                 backupId.contains("_")
                         ? "trims are not applied, and its erasures only to the events that both"
-                                + " share"
+                                + " share, except that an erasure up to + also covers the earlier"
+                                + " events of its stream"
                         : "tombstones are not applied");
         err.flush();
     }

@@ -6,6 +6,7 @@ import io.sierra.protocol.event.internal.ReasonRecord;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.groups.PositionStreams;
+import io.sierra.server.text.internal.ControlCharacters;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.OrderFields;
@@ -38,7 +39,8 @@ final class ErasureImporter {
             String stream,
             @Nullable UUID key,
             VersionMapping.Range versions,
-            long fromVersion) {}
+            long fromVersion,
+            Erasure covered) {}
 
     private final ImportTombstoneIndex tombstones;
     private final List<PendingErasure> erasures = new ArrayList<>();
@@ -87,7 +89,8 @@ final class ErasureImporter {
                         stream,
                         key,
                         versions,
-                        fromVersionOf(erasure, event.payload())));
+                        fromVersionOf(erasure, event.payload()),
+                        coveredBy(erasure, event.payload())));
     }
 
     /** Registers a line before it is stored or skipped. */
@@ -120,6 +123,14 @@ final class ErasureImporter {
             return OrderFields.asRequested(erasure, payload).firstVersion();
         } catch (IOException | NumberFormatException e) {
             throw new BadLineException("from_version in the payload must be an integer", e);
+        }
+    }
+
+    private static Erasure coveredBy(Erasure erasure, byte[] payload) throws BadLineException {
+        try {
+            return OrderFields.includingLost(erasure, payload);
+        } catch (IOException | NumberFormatException e) {
+            throw new BadLineException("end_sequence in the payload must be an integer", e);
         }
     }
 
@@ -169,6 +180,13 @@ final class ErasureImporter {
                     onRejected.accept(pending.item(), error.message());
                 }
             }
+            if (leavesEarlierEvents(pending, link)) {
+                log.warn(
+                        "%s: stream %s was erased up to +, but has readable events outside the tombstone's range; check them, and erase them with EERASE"
+                                .formatted(
+                                        pending.item().location(),
+                                        ControlCharacters.escape(pending.stream())));
+            }
         }
         log.warn(
                 unchecked,
@@ -176,6 +194,44 @@ final class ErasureImporter {
                         + " streams' events. This is correct after a restore, but erases the wrong"
                         + " events if an earlier import renumbered a stream");
         return events;
+    }
+
+    /**
+     * Returns true if an erasure up to {@code +} leaves older events, which its server may have
+     * lost.
+     */
+    private boolean leavesEarlierEvents(PendingErasure pending, ReconnectingClient link)
+            throws IOException {
+        if (pending.covered().lastVersion() != Long.MAX_VALUE
+                || pending.stream().startsWith(Deadline.PREFIX)) {
+            return false;
+        }
+        StreamRef stream = new StreamRef(pending.stream(), pending.key());
+        List<VersionMapping.Range> ranges =
+                mappingOf(pending)
+                        .of(
+                                stream,
+                                new VersionMapping.Range(
+                                        pending.covered().firstVersion(), Long.MAX_VALUE));
+        if (ranges.isEmpty()) {
+            return false;
+        }
+        Long millis = pending.item().event().timestampMillis();
+        long next = ranges.getFirst().first();
+        while (true) {
+            RespValue page = link.call(stream.command("ESCAN", next, "+"), "NOPERM");
+            List<RespValue.Dictionary> events =
+                    page instanceof RespValue.Failed ? List.of() : StreamRef.eventsOf(page);
+            if (events.isEmpty()) {
+                return false;
+            }
+            for (RespValue.Dictionary event : events) {
+                if (!event.text("event_name").equals(Erasure.ERASED_NAME)) {
+                    return millis == null || event.number("timestamp") < millis;
+                }
+            }
+            next = events.getLast().number("stream_version") + 1;
+        }
     }
 
     /**

@@ -9,6 +9,7 @@ import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
 import io.sierra.server.groups.PositionStreams;
+import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.deadline.internal.PendingDeadline;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.OrderFields;
@@ -18,6 +19,7 @@ import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.read.internal.CheckpointStreamNaming;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -130,6 +132,11 @@ public final class EraseCommand implements ServerCommand {
                 throws IOException {
             StreamId stream = order.streamId();
             EventReader reader = node.reader();
+            if (first > 0
+                    && reader.firstVersion(stream, order.key(), watermark) >= 0
+                    && !mayStartAtALostEvent(node, watermark)) {
+                return null; // consumers would apply the tombstone to the stream's remaining events
+            }
             boolean hasOtherKey =
                     reader.streamVersion(stream, order.key(), watermark) < 0
                             && existsIn(node, partitionId, watermark);
@@ -139,6 +146,16 @@ public final class EraseCommand implements ServerCommand {
                             || coversDeadline(tombstone, reader, watermark)
                     ? null
                     : tombstone;
+        }
+
+        /**
+         * Returns true if this node has accepted a loss, and the range starts at the next version.
+         */
+        private boolean mayStartAtALostEvent(Node node, long watermark) throws IOException {
+            return first
+                            == node.reader().streamVersion(order.streamId(), order.key(), watermark)
+                                    + 1
+                    && IdFile.LOSS.of(Path.of(node.status().directory())).isPresent();
         }
 
         private boolean existsIn(Node node, int partitionId, long watermark) throws IOException {

@@ -264,6 +264,8 @@ final class CorruptPartitionBackupTest {
 
         assertThat(backUp(0, "--take-over").err()).isEmpty();
 
+        assertThat(run(0, "restore target --dir noted " + abandoned).err())
+                .contains("except that an erasure up to +");
         assertThat(stateOf(restore(0, abandoned)).toString())
                 .contains("returned")
                 .doesNotContain("secret");
@@ -332,6 +334,65 @@ final class CorruptPartitionBackupTest {
         assertThat(stateOf(restore(0, "")).toString()).contains("later").doesNotContain("secret");
         call("live", commands);
         assertThat(stateOf("live").toString()).contains("later").doesNotContain("secret");
+    }
+
+    @Test
+    void takeover_listsTheErasureOfOnlyADeadlineSeparately() throws IOException {
+        call("live", "ELATER +1h ada Expired secret");
+        backUp(0, "--take-over");
+        String survivor = restore(0, "");
+        call("live", "EERASE ada - +");
+        backUp(0, "");
+        replaceLiveWith(survivor);
+
+        CommandLineResult takeover = backUp(0, "--take-over");
+
+        assertThat(erasuresIn(takeover)).isEmpty();
+        assertThat(takeover.err()).contains("only if ada still has no events", "EERASE ada - +");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "--take-over"})
+    void erasureOfALostStream_needsItsKey_andIsNamedIfSkipped(String option) throws IOException {
+        call(
+                "live",
+                "EAPPEND ada E kept" + LOST,
+                "EAPPEND bob E secret" + LOST,
+                "EAPPEND eve E e0");
+        String before = selectorOf(backUp(0, option));
+        corrupt();
+        run(0, "repair --accept-loss --yes --dir live");
+        call(
+                "live",
+                "EERASE ada - + PARTITION_KEY 7e124fe8-fe28-5398-bb95-53973100148f",
+                "EERASE bob - +");
+        backUp(0, "");
+
+        assertThat(stateOf(restore(0, before)).toString())
+                .contains("kept")
+                .doesNotContain("secret");
+        assertThat(run(0, "restore target --dir then --as-it-was " + before).out())
+                .containsPattern("bob: erasure .*WARNING");
+    }
+
+    @Test
+    void takeover_keepsTheSavedErasuresOfALaggingPartition() throws IOException {
+        call("live", "EAPPEND bob E " + LOST, "EAPPEND ada E secret", LARGE, LARGE, LARGE);
+        backUp(0, "--take-over");
+        String survivor = restore(0, "");
+        String second = restore(0, "");
+        call("live", "EERASE ada - +");
+        backUp(0, "");
+        replaceLiveWith(survivor);
+        assertThat(erasuresIn(backUp(0, "--take-over"))).hasSize(1);
+        replaceLiveWith(second);
+        corrupt();
+        assertThat(backUp(1, "--take-over").err()).contains("partition 0 lags");
+        run(0, "repair --accept-loss --yes --dir live");
+
+        backUp(0, "");
+
+        assertThat(stateOf(restore(0, "")).toString()).doesNotContain("secret");
     }
 
     private static String[] erasuresIn(CommandLineResult backup) {

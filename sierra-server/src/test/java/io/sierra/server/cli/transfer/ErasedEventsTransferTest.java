@@ -98,6 +98,31 @@ final class ErasedEventsTransferTest {
         assertThat(ask("ESCAN", STREAM, "3", "3")).contains("Ann3");
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2, 5})
+    void importedTombstone_namesTheStreamIfLostEventsStayReadable(int surviving)
+            throws IOException {
+        store();
+        Path old = directory.resolve("old.jsonl");
+        run("export", old);
+        resetServer();
+        for (int i = 0; i < surviving; i++) {
+            ask("EAPPEND", STREAM, "Named");
+        }
+        ask("EERASE", STREAM, "-", "+");
+        Path tombstones = directory.resolve("erased.jsonl");
+        run("export", tombstones, "--name", "StreamErased");
+        resetServer();
+        run("import", old);
+        ask("EAPPEND", STREAM, "Returned");
+
+        String warnings = run("import", tombstones, "--erase").err();
+
+        assertThat(warnings.contains(STREAM + " was erased up to +"))
+                .as(warnings)
+                .isEqualTo(surviving < 5);
+    }
+
     @Test
     void importedTombstones_applyOnlyWithEraseOption() throws IOException {
         store();
