@@ -1,6 +1,7 @@
 package io.sierra.server.commands;
 
 import io.sierra.protocol.internal.Excerpt;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
@@ -27,6 +28,7 @@ public abstract class ImmediateCommand implements ServerCommand {
     }
 
     /** Like {@link #answer(Arguments, Client)}, for a command that parses options. */
+    @Internal
     protected void answer(Words words, Client client) {
         answer(words.request(), client);
     }

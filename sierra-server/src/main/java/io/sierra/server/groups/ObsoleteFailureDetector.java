@@ -29,7 +29,7 @@ final class ObsoleteFailureDetector {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int READS_PER_CHECK = 2_000;
 
-    /** A retry within this time finds the deletion by itself. */
+    /** A retry within this time also finds the deletion. */
     private static final long SOON_MILLIS = 20_000;
 
     private final Node node;

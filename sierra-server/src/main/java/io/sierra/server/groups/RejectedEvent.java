@@ -6,25 +6,31 @@ import io.sierra.cluster.Node;
 import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.groups.internal.Rejection;
 import io.sierra.server.groups.internal.RetriedEvent;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.EventViews;
 import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A rejection, with what the group needs from its event.
  *
- * @param event null if the event has been deleted since its delivery, or is unreadable
+ * @param event null if the event is unreadable, or is deleted and its stream is unknown
  * @param reasonSequence the sequence of the reason's record in the event's partition, if stored
  */
 record RejectedEvent(
         Rejection request, Unacknowledged.@Nullable Event event, OptionalLong reasonSequence) {
+    private static final int MAX_TOMBSTONES = 1_000;
+
     private RejectedEvent(Rejection request, Unacknowledged.@Nullable Event event) {
         this(request, event, OptionalLong.empty());
     }
@@ -76,7 +82,8 @@ record RejectedEvent(
         if (sequence >= reader.watermark(id)) {
             GroupStateStream.awaitLatest(node, id);
         }
-        return FirstEvent.inPartition(
+        Optional<RejectedEvent> found =
+                FirstEvent.inPartition(
                         reader,
                         id,
                         ScanRange.ascending(sequence, sequence),
@@ -88,7 +95,50 @@ record RejectedEvent(
                                                 id,
                                                 sequence,
                                                 streamIdOf(event).toString(),
-                                                event.streamVersion())))
-                .orElse(new RejectedEvent(request, /* event= */ null));
+                                                event.streamVersion())));
+        return found.isPresent() ? found.get() : ofDeleted(request, reader);
+    }
+
+    /** Resumes the stream of a deleted event at once, if the tombstones identify that stream. */
+    private static RejectedEvent ofDeleted(Rejection request, EventReader reader)
+            throws IOException {
+        int id = request.partitionId();
+        long sequence = request.sequence();
+        List<Erasure> covering = new ArrayList<>();
+        boolean[] isComplete = {false};
+        long next =
+                reader.scanStream(
+                        Erasure.STREAM,
+                        Erasure.keyOf(id),
+                        new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ true),
+                        MAX_TOMBSTONES,
+                        reader.watermark(id),
+                        event -> {
+                            Erasure tombstone = EventViews.tombstoneOf(event);
+                            if (tombstone != null
+                                    && tombstone.expiry() != null
+                                    && ((tombstone.firstSequence() <= sequence
+                                                    && sequence <= tombstone.lastSequence())
+                                            || removesSnapshots(tombstone))) {
+                                covering.add(tombstone);
+                            }
+                            isComplete[0] = event.partitionSequence() < sequence;
+                            return !isComplete[0];
+                        });
+        if ((!isComplete[0] && next != ScanRange.NO_MORE)
+                || covering.size() != 1
+                || !(covering.getFirst().expiry() instanceof Expiry.Trim)
+                || removesSnapshots(covering.getFirst())) {
+            return new RejectedEvent(request, /* event= */ null);
+        }
+        Erasure trim = covering.getFirst();
+        return new RejectedEvent(
+                new Rejection(id, sequence, request.reason(), /* delayMillis= */ 0),
+                new Unacknowledged.Event(
+                        id, sequence, trim.streamId().toString(), trim.lastVersion()));
+    }
+
+    private static boolean removesSnapshots(Erasure tombstone) {
+        return tombstone.expiry() instanceof Expiry.Trim trim && trim.snapshotsEnd() != 0;
     }
 }

@@ -3,6 +3,7 @@ package io.sierra.server.commands.follow;
 import io.sierra.cluster.subscription.Progress;
 import io.sierra.cluster.subscription.Progress.Position;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ImmediateCommand;
@@ -64,6 +65,7 @@ public final class SubscriptionsCommand extends ImmediateCommand {
         }
     }
 
+    @Internal
     @Override
     protected void answer(Words words, Client client) {
         if (words.takeKeyword("GROUP")) {

@@ -415,6 +415,18 @@ final class GroupRejectionTest {
     }
 
     @Test
+    void rejectionInADeletedStream_repeatsNoOtherEvent() throws IOException {
+        append("y0", "x0", "y1", "x1");
+        JsonNode event = a.poll(client).events().get(1);
+        client.run("ETRIM", "x", "ALL");
+        append("x2");
+
+        assertThat(a.poll(client, reject(event, "gone", "PARK")).names())
+                .containsExactly("StreamTrimmed", "x2");
+        assertThat(a.drain(client)).isEmpty();
+    }
+
+    @Test
     void rejectionOfADeletedRetry_repeatsNoOtherEvent() throws IOException {
         append("x0", "x1");
         JsonNode event = a.poll(client).events().getFirst();
