@@ -2,8 +2,6 @@ package io.sierra.server.cli;
 
 import io.sierra.server.config.Host;
 import java.io.PrintWriter;
-import java.security.Security;
-import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -20,21 +18,12 @@ public final class Main {
                         .problem(arguments, System.getenv(), System.getProperty("user.dir", "")));
         // Format numbers in replies, reports and logs independently of the user's locale.
         Locale.setDefault(Locale.ROOT);
-        shortenDnsCache();
+        DnsCache.shorten();
         NodeLauncher launcher = new NodeLauncher(); // initializes logging before anything logs
         LogControl.useBuffer();
         StopSignal stopSignal = new StopSignal();
         int exitCode = run(launcher, stopSignal, arguments);
         System.exit(exitCode == 0 ? stopSignal.exitCode() : exitCode);
-    }
-
-    /** By default, the JVM would hide the new addresses of a name for up to 30 seconds. */
-    private static void shortenDnsCache() {
-        for (String key : List.of("ttl", "negative.ttl")) {
-            Security.setProperty(
-                    "networkaddress.cache." + key,
-                    System.getProperty("sun.net.inetaddr." + key, "1"));
-        }
     }
 
     private static void exitIf(@Nullable String problem) {
