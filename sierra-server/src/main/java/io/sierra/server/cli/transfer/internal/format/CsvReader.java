@@ -30,6 +30,7 @@ public final class CsvReader implements RecordReader {
     private static final int ESCAPED = 0x100;
 
     private static final String BYTE_ORDER_MARK = "\u00ef\u00bb\u00bf";
+    private static final String ESCAPED_OBJECT = "\"{\\\"";
     private static final Set<String> NULLS = Set.of("", "NULL", "\\N");
     private static final Pattern BACKSLASH = Pattern.compile("\\\\[\\\\nrt0\"]");
 
@@ -78,7 +79,7 @@ public final class CsvReader implements RecordReader {
         separator = found.separator();
         isDetected = format == null;
         hasEscapes = format == ImportFormat.MYSQL;
-        if (isDetected && !detectEscapes(head)) {
+        if (isDetected && !detectEscapes(head) && !isComplete(head)) {
             undecided = new StringBuilder();
         }
         parser =
@@ -98,14 +99,16 @@ public final class CsvReader implements RecordReader {
         return new String(head, ISO_8859_1).replaceFirst("^" + BYTE_ORDER_MARK, "");
     }
 
-    /** Returns true if the head is complete, or shows a style of quoting. */
-    private boolean detectEscapes(String head) {
-        boolean doublesQuotes = head.contains("\"{\"\"");
+    /** Returns true if the text shows a style of quoting, by the start of a quoted JSON object. */
+    private boolean detectEscapes(String text) {
+        boolean doublesQuotes = text.contains("\"{\"\"");
         isAmbiguous = separator == '\t' && !doublesQuotes;
-        hasEscapes = head.contains(separator + "\"{\\\"");
-        return hasEscapes
-                || doublesQuotes
-                || head.length() >= HEAD_BYTES - BYTE_ORDER_MARK.length();
+        hasEscapes = text.contains(separator + ESCAPED_OBJECT);
+        return hasEscapes || doublesQuotes;
+    }
+
+    private static boolean isComplete(CharSequence head) {
+        return head.length() >= HEAD_BYTES - BYTE_ORDER_MARK.length();
     }
 
     /**
@@ -115,7 +118,12 @@ public final class CsvReader implements RecordReader {
         head.append((char) next);
         if (next == '\\' || head.length() == HEAD_BYTES) {
             in.mark(HEAD_BYTES);
-            for (int ahead; !detectEscapes(head.toString()) && (ahead = in.read()) >= 0; ) {
+            int from = 0;
+            int ahead;
+            while (!detectEscapes(head.substring(from))
+                    && !isComplete(head)
+                    && (ahead = in.read()) >= 0) {
+                from = Math.max(0, head.length() - ESCAPED_OBJECT.length());
                 head.append((char) ahead);
             }
             in.reset();
