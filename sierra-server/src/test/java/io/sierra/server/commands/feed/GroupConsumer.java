@@ -5,6 +5,7 @@ import io.sierra.server.testing.RespReply;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -65,7 +66,13 @@ final class GroupConsumer {
 
     /** Waits until the members, each written as {@code name:partitions}, are the expected ones. */
     static void awaitMembers(FeedClient client, String... expected) throws Exception {
+        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
         while (!members(client).equals(List.of(expected))) {
+            if (System.nanoTime() - deadline > 0) {
+                throw new AssertionError(
+                        "expected the members %s, but got %s"
+                                .formatted(List.of(expected), members(client)));
+            }
             Thread.sleep(5);
         }
     }
