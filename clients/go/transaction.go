@@ -95,7 +95,7 @@ func (tx *Tx) commit() (any, error) {
 	if tx.err != nil {
 		return nil, tx.err
 	} else if _, err := tx.store.retry(tx.ctx, 0, command{"MULTI"}, command{"EXEC"}); err != nil {
-		return nil, err // if the server refuses MULTI, pipelined writes run unchecked
+		return nil, err // writes behind a rejected MULTI could run one by one
 	}
 	commands := append([]command{{"MULTI"}}, tx.checks...)
 	for _, w := range tx.writes {

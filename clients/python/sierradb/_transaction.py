@@ -35,7 +35,7 @@ def load(retries: Retries, stream: str) -> History:
 
 def commit(retries: Retries, checks: list[Any], writes: list[Any], versions: dict[str, int]) -> Any:
     """Runs a transaction whose writes follow the given versions, and returns the reply to the last write."""
-    retries.send(["MULTI"], ["EXEC"])  # if the server refuses MULTI, pipelined writes run unchecked
+    retries.send(["MULTI"], ["EXEC"])  # writes behind a rejected MULTI could run one by one
     commands = [["MULTI"], *checks]
     for stream, command in writes:
         if stream in versions:

@@ -81,7 +81,7 @@ export class Attempt<E extends NewEvent> implements Transaction<E> {
 
   /** Returns the reply to the last write. */
   async commit(): Promise<unknown> {
-    await this.retries.run(() => send(this.redis, [], true)); // if the server refuses MULTI, pipelined writes run unchecked
+    await this.retries.run(() => send(this.redis, [], true)); // writes behind a rejected MULTI could run one by one
     const writes = this.writes.map(([stream, command]) => {
       const version = this.versions.get(stream);
       if (version === undefined) return command;

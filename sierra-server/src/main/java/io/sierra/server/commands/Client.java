@@ -50,6 +50,7 @@ public final class Client implements RequestHandler {
     private final CommandAuthorizer authorizer;
     private final AsyncCommand async;
     private final Transaction transaction;
+    private final RejectedTransaction rejectedTransaction = new RejectedTransaction();
 
     /** The state of the command families, indexed by kind; an element is null until first used. */
     private final @Nullable ClientState[] states = new ClientState[Kind.values().length];
@@ -186,6 +187,7 @@ public final class Client implements RequestHandler {
         CommandEntry command = null;
         try {
             command = commandOf(request);
+            rejectedTransaction.requireOutside(command);
             if (access().isLimited() && !authorizer.authorizes(command, request)) {
                 return;
             }
@@ -427,6 +429,12 @@ public final class Client implements RequestHandler {
 
     /** Sends an error for a command that was not executed, and aborts any open transaction. */
     void reject(@Nullable CommandEntry command, String text) {
+        if (command != null
+                && command.name().equals("multi")
+                && !transaction.isOpen()
+                && !access().needsLogin()) {
+            rejectedTransaction.begin(text, connection.hasPendingInput());
+        }
         transaction.onRejected();
         connection.replyError(text);
         connection.onRejected(command);

@@ -185,6 +185,12 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return pushFlow;
     }
 
+    /** Returns true if the client has sent more than the current request. */
+    @Internal
+    public boolean hasPendingInput() {
+        return input.lengthBytes() > 0;
+    }
+
     /** Returns the memory used by the most recently decoded request. */
     public long requestBytes() {
         return input.takenBytes();

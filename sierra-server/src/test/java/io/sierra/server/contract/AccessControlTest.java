@@ -334,6 +334,37 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"EXEC", "DISCARD"})
+    void commandsPipelinedBehindADeniedMulti_areRejected(String end) throws IOException {
+        makeAlice("~*", "+@read", "+@write");
+        try (RespClient alice = asAlice()) {
+            alice.sendRaw("MULTI\r\nEAPPEND s E\r\nXACK s g 0-1\r\n" + end + "\r\n");
+
+            String denied = alice.readFrame();
+            assertThat(denied).startsWith("-NOPERM ").contains("'multi'");
+            assertThat(alice.readFrame()).isEqualTo(denied);
+            assertThat(alice.readFrame()).isEqualTo(denied);
+            assertThat(alice.readFrame()).startsWith("-NOPERM ");
+            assertThat(alice.call("EAPPEND", "s", "E", "EXPECTED_VERSION", "empty"))
+                    .contains("event_id");
+        }
+    }
+
+    @Test
+    void afterADeniedMulti_appendsSucceed_unlessTheyFollowACheck() throws IOException {
+        makeAlice("~*", "+@read", "+@write");
+        try (RespClient alice = asAlice()) {
+            String denied = alice.call("MULTI");
+            assertThat(alice.call("EAPPEND", "s", "E")).contains("event_id");
+
+            assertThat(alice.call("MULTI")).isEqualTo(denied);
+            assertThat(alice.call("ECHECK", "s", "empty")).isEqualTo(denied);
+            assertThat(alice.call("EAPPEND", "s", "E")).isEqualTo(denied);
+            assertThat(client.call("ESVER", "s")).isEqualTo(":0\r\n");
+        }
+    }
+
     @Test
     void deniedCommandInATransaction_isNotExecuted() throws IOException {
         client.call("AUTH", "secret");
