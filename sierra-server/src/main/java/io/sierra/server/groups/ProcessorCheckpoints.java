@@ -1,8 +1,15 @@
 package io.sierra.server.groups;
 
+import static io.sierra.protocol.internal.ProcessorKeys.ANCHOR;
+import static io.sierra.protocol.internal.ProcessorKeys.NOTE;
+import static io.sierra.protocol.internal.ProcessorKeys.PARKED;
+import static io.sierra.protocol.internal.ProcessorKeys.POSITION;
+import static io.sierra.protocol.internal.ProcessorKeys.REWOUND;
+import static io.sierra.protocol.internal.ProcessorKeys.SELECTIONS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.Node;
+import io.sierra.protocol.internal.ProcessorKeys;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.groups.internal.GroupReport;
 import io.sierra.server.internal.SystemStream;
@@ -28,12 +35,9 @@ record ProcessorCheckpoints(Node node, ListedStream stream) {
     private static final String NAME = SystemStreamKind.Names.PROCESSOR_CHANGED;
 
     /** Lists the applied cuts. */
-    private static final String RESET = "note.reset";
+    private static final String RESET = NOTE + ProcessorKeys.RESET;
 
-    /** Precedes the id of a partition, whose value is the position after the latest rewind. */
-    private static final String REWOUND = "rewound.";
-
-    private static final String CUT_TIME = "note.cut_at";
+    private static final String CUT_TIME = NOTE + "cut_at";
 
     private record Stored(long version, Properties state) {}
 
@@ -123,8 +127,9 @@ record ProcessorCheckpoints(Node node, ListedStream stream) {
         // A reset with a new revision of the selections makes running instances reload the state.
         state.setProperty(RESET, state.getProperty(RESET, "") + revision + ";");
         state.computeIfPresent(
-                "selections", (_, text) -> text.toString().replaceFirst("^.+", revision));
-        state.computeIfPresent("note.start", (_, starts) -> limited(starts.toString(), cut));
+                SELECTIONS, (_, text) -> text.toString().replaceFirst("^.+", revision));
+        state.computeIfPresent(
+                NOTE + ProcessorKeys.START, (_, starts) -> limited(starts.toString(), cut));
         for (String key : state.stringPropertyNames()) {
             String[] parts = key.split("\\.", -1);
             Long end =
@@ -134,14 +139,13 @@ record ProcessorCheckpoints(Node node, ListedStream stream) {
             if (end == null) {
                 continue;
             }
-            if (parts[0].equals("position") && Long.parseLong(state.getProperty(key)) > end) {
+            if (key.startsWith(POSITION) && Long.parseLong(state.getProperty(key)) > end) {
                 state.setProperty(key, end.toString());
-                state.remove("anchor." + parts[1]);
+                state.remove(ANCHOR + parts[1]);
                 state.setProperty(REWOUND + parts[1], end.toString());
                 state.setProperty(CUT_TIME, Long.toString(cut.millis()));
                 rewound.put(Integer.valueOf(parts[1]), end);
-            } else if (parts[0].equals("parked")
-                    && Long.parseLong(parts[parts.length - 1]) >= end) {
+            } else if (key.startsWith(PARKED) && Long.parseLong(parts[parts.length - 1]) >= end) {
                 state.remove(key);
             }
         }

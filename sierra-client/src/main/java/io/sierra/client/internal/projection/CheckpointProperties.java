@@ -1,7 +1,14 @@
 package io.sierra.client.internal.projection;
 
+import static io.sierra.protocol.internal.ProcessorKeys.ANCHOR;
+import static io.sierra.protocol.internal.ProcessorKeys.NOTE;
+import static io.sierra.protocol.internal.ProcessorKeys.PARKED;
+import static io.sierra.protocol.internal.ProcessorKeys.POSITION;
+import static io.sierra.protocol.internal.ProcessorKeys.SELECTIONS;
+
 import io.sierra.client.ParkedEvents;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
+import io.sierra.protocol.internal.ProcessorKeys;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -11,18 +18,8 @@ import java.util.Properties;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A processor's state as properties, with the keys {@code selections}, {@code
- * position.<partition>}, {@code anchor.<partition>}, {@code note.<key>} and {@code
- * parked.<partition>.<sequence>}. The value for a parked event is its id, reason and stream,
- * separated by line feeds.
- */
+/** A processor's state as properties, with the keys of {@link ProcessorKeys}. */
 record CheckpointProperties(Properties properties) implements CheckpointStore.Operations {
-    static final String POSITION = "position.";
-    static final String ANCHOR = "anchor.";
-    private static final String SELECTIONS = "selections";
-    private static final String NOTE = "note.";
-    private static final String PARKED = "parked.";
     private static final Comparator<ParkedEvents.Entry> ORDER =
             Comparator.comparing(ParkedEvents.Entry::partition)
                     .thenComparing(ParkedEvents.Entry::sequence);

@@ -3,6 +3,7 @@ package io.sierra.client.internal.projection;
 import io.sierra.client.Transactions;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
 import io.sierra.client.internal.sql.SqlDatabase;
+import io.sierra.protocol.internal.ProcessorKeys;
 import java.sql.Connection;
 import java.sql.SQLException;
 
@@ -15,7 +16,7 @@ import java.sql.SQLException;
  */
 public record ProjectionReset(SqlCheckpointStore store, HandledEvents selection) {
     /** The key of the note that identifies the latest reset. */
-    static final String NOTE = "reset";
+    static final String NOTE = ProcessorKeys.RESET;
 
     private static final int ATTEMPTS = 10;
 

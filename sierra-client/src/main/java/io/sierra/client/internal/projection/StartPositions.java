@@ -2,6 +2,7 @@ package io.sierra.client.internal.projection;
 
 import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.subscription.ClientContext;
+import io.sierra.protocol.internal.ProcessorKeys;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.StringJoiner;
@@ -9,7 +10,7 @@ import java.util.StringJoiner;
 /** The positions at which a processor began, if it did not begin with the first event. */
 final class StartPositions {
     /** The key of the note that lists the positions in the order of their partitions. */
-    static final String NOTE = "start";
+    static final String NOTE = ProcessorKeys.START;
 
     private StartPositions() {}
 

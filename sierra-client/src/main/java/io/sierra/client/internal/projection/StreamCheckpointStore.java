@@ -11,6 +11,7 @@ import io.sierra.client.Transaction;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.StreamTrimmer;
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.internal.ProcessorKeys;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.io.IOException;
@@ -150,8 +151,8 @@ public final class StreamCheckpointStore implements CheckpointStore {
         return next.keySet().containsAll(properties.keySet())
                 && next.stringPropertyNames().stream()
                         .allMatch(key ->
-                                key.startsWith(CheckpointProperties.ANCHOR)
-                                        || (key.startsWith(CheckpointProperties.POSITION)
+                                key.startsWith(ProcessorKeys.ANCHOR)
+                                        || (key.startsWith(ProcessorKeys.POSITION)
                                                 && properties.containsKey(key))
                                         || next.getProperty(key)
                                                 .equals(properties.getProperty(key)));
@@ -268,7 +269,7 @@ public final class StreamCheckpointStore implements CheckpointStore {
      */
     private void limitBuffered(
             int partition, long stored, SelectionRegistry before, SelectionRegistry after) {
-        String key = CheckpointProperties.POSITION + partition;
+        String key = ProcessorKeys.POSITION + partition;
         long buffered = Long.parseLong(unsaved.getOrDefault(key, Long.toString(stored)));
         long valid = buffered;
         if (stored >= 0 && !before.equals(after)) {
@@ -280,10 +281,10 @@ public final class StreamCheckpointStore implements CheckpointStore {
         }
         if (stored < storedPositions.getOrDefault(partition, 0L) || valid < stored) {
             unsaved.remove(key);
-            unsaved.remove(CheckpointProperties.ANCHOR + partition);
+            unsaved.remove(ProcessorKeys.ANCHOR + partition);
         } else if (valid < buffered) {
             unsaved.put(key, Long.toString(valid));
-            unsaved.remove(CheckpointProperties.ANCHOR + partition);
+            unsaved.remove(ProcessorKeys.ANCHOR + partition);
         }
     }
 

@@ -1,5 +1,10 @@
 package io.sierra.server.cli.transfer.internal.format;
 
+import static io.sierra.protocol.internal.ProcessorKeys.ANCHOR;
+import static io.sierra.protocol.internal.ProcessorKeys.PARKED;
+import static io.sierra.protocol.internal.ProcessorKeys.POSITION;
+import static io.sierra.protocol.internal.ProcessorKeys.REWOUND;
+import static io.sierra.protocol.internal.ProcessorKeys.SELECTIONS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.server.groups.Group;
@@ -17,6 +22,7 @@ import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The checkpoint of a consumer group or processor in the source store of an import. */
@@ -92,12 +98,10 @@ public sealed interface ExportedCheckpoint {
 
     /**
      * The positions and parked events of a Java client's processor, in the client's properties
-     * format. All other properties are copied unchanged.
+     * format. Anchors and rewinds name sequences of the source and are omitted. All other
+     * properties are copied unchanged.
      */
     record ProcessorCheckpoint(Properties properties) implements ExportedCheckpoint {
-        private static final String SELECTIONS = "selections";
-        private static final String POSITION = "position.";
-        private static final String PARKED = "parked.";
         private static final Pattern EXCEPTION =
                 Pattern.compile("[\\w.$]+(Exception|Error)(?=:|$)");
 
@@ -134,7 +138,7 @@ public sealed interface ExportedCheckpoint {
                         values[1] = values[1].isEmpty() ? "" : withoutMessage(values[1]);
                         translated.setProperty(PARKED + position, String.join("\n", values));
                     }
-                } else if (!key.startsWith(POSITION)) {
+                } else if (Stream.of(POSITION, ANCHOR, REWOUND).noneMatch(key::startsWith)) {
                     translated.setProperty(key, properties.getProperty(key));
                 }
             }

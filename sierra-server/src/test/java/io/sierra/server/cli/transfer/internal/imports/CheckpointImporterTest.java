@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.client.EventTypes;
+import io.sierra.client.SierraClient;
+import io.sierra.client.Subscription;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.groups.Group;
@@ -14,8 +17,10 @@ import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -140,7 +145,7 @@ final class CheckpointImporterTest {
         long partition = ask("EGET", order).get("partition_id").number();
         String parked = "parked.%d.%d=%s\\n%s\\n" + ORDER;
         String old =
-                "position.%d=2\n".formatted(partition)
+                "position.%d=2\nrewound.9=5\n".formatted(partition)
                         + parked.formatted(partition, 1, order, "x.NoException\\: ann@example.com");
         String state = append(PROCESSOR, "ProcessorChanged", old);
         ask("EERASE", PROCESSOR, "-", "+");
@@ -158,6 +163,38 @@ final class CheckpointImporterTest {
                 .hasSize(PARTITIONS + 1)
                 .contains("position.%d=2".formatted(partition))
                 .contains(parked.formatted(partition, 1, order, "x.NoException"));
+    }
+
+    @Test
+    void javaProcessor_continuesInAStoreWithOtherSequences() throws Exception {
+        append(ORDER, "Placed", "");
+        assertThat(nextEventOfProcessor()).isEqualTo("Placed");
+        exportAndResetServer();
+        append("other-{a}", "Unrelated", "");
+
+        CommandLineResult run = run("import");
+        append(ORDER, "Paid", "");
+
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        assertThat(nextEventOfProcessor()).isEqualTo("Paid");
+    }
+
+    private String nextEventOfProcessor() throws Exception {
+        CompletableFuture<String> name = new CompletableFuture<>();
+        try (SierraClient client =
+                        SierraClient.builder()
+                                .nodes("127.0.0.1:" + server.address().getPort())
+                                .connect();
+                Subscription processor =
+                        client.store(EventTypes.raw())
+                                .processor("mails", 1)
+                                .streamsWithPrefix("order-")
+                                .forEach(event -> name.complete(event.event().name()))) {
+            assertThat(name)
+                    .as(() -> processor.state().toString())
+                    .succeedsWithin(Duration.ofSeconds(30));
+            return name.join();
+        }
     }
 
     @Test
