@@ -15,6 +15,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import compressed_stores
+import group_outage
 import large_stores
 import rebuilds
 import transfers
@@ -158,6 +159,15 @@ def measure_million(work: Path, cleanup: ExitStack, options: argparse.Namespace)
     compare("Loads/s with a cold page cache", builds, cold, options, awaits_jit=False)
 
 
+def measure_outage(work: Path, cleanup: ExitStack, options: argparse.Namespace) -> None:
+    for nodes in (1, 3):
+        for measure in (group_outage.measure_healthy, group_outage.measure_recovery):
+            print(f"\nConsumer group, cluster of {nodes}", flush=True)
+            with ExitStack() as stack:
+                cluster = group_outage.start_cluster(stack, options.launcher, group_outage.PORT, nodes)
+                measure(cluster, group_outage.PAGE_EVENTS, options.rounds + 1)
+
+
 PEER_SECTIONS = {
     "appends": measure_appends,
     "loads": measure_loads,
@@ -167,9 +177,9 @@ PEER_SECTIONS = {
 }
 BASELINE_SECTIONS = {"flood": measure_flood, "million": measure_million}
 SECTIONS = PEER_SECTIONS | BASELINE_SECTIONS | large_stores.SECTIONS | compressed_stores.SECTIONS | rebuilds.SECTIONS
-SECTIONS |= transfers.SECTIONS
+SECTIONS |= transfers.SECTIONS | {"outage": measure_outage}
 PAGE_SECTIONS = ["sustained", "large-loads", "large-ids", "large-commands", *compressed_stores.SECTIONS, *PEER_SECTIONS]
-PAGE_SECTIONS += [*rebuilds.SECTIONS, *transfers.SECTIONS]
+PAGE_SECTIONS += [*rebuilds.SECTIONS, *transfers.SECTIONS, "outage"]
 
 
 def prepare(peers: Path, sections: Sequence[str]) -> None:

@@ -16,6 +16,7 @@ from feed import PAYLOAD, Connection
 from local_cluster import LocalCluster, checked
 
 PORT = 9700
+PAGE_EVENTS = 100
 HEALTHY_EVENTS = 100_000
 FAILING_STREAMS = 10_000
 DELAYED_STREAMS = 100_000
@@ -142,11 +143,19 @@ def compare(clusters: dict[str, LocalCluster], count: int, rounds: int) -> None:
     report(rates)
 
 
+def start_cluster(stack: ExitStack, launcher: Path, port: int, nodes: int) -> LocalCluster:
+    cluster = stack.enter_context(LocalCluster(launcher, port, heap="768m"))
+    cluster.start(range(nodes), nodes)
+    if nodes > 1:
+        cluster.settle()
+    return cluster
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("section", choices=["healthy", "recovery", "storage", "compare"])
     parser.add_argument("--nodes", type=int, default=1)
-    parser.add_argument("--count", type=int, default=100, help="events per page")
+    parser.add_argument("--count", type=int, default=PAGE_EVENTS, help="events per page")
     parser.add_argument("--rounds", type=int, default=6, help="including the warm-up; minutes for storage")
     parser.add_argument("--other", type=Path, help="the bin/sierradb of the release to compare with")
     options = parser.parse_args()
@@ -155,10 +164,7 @@ def main() -> None:
     with ExitStack() as stack:
         clusters = {}
         for i, (name, launcher) in enumerate(launchers.items()):
-            clusters[name] = cluster = stack.enter_context(LocalCluster(launcher, PORT + 50 * i, heap="768m"))
-            cluster.start(range(options.nodes), options.nodes)
-            if options.nodes > 1:
-                cluster.settle()
+            clusters[name] = cluster = start_cluster(stack, launcher, PORT + 50 * i, options.nodes)
         if options.section == "compare":
             compare(clusters, options.count, options.rounds)
         else:
