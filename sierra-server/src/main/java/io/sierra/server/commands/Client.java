@@ -188,6 +188,7 @@ public final class Client implements RequestHandler {
         try {
             command = commandOf(request);
             rejectedTransaction.requireOutside(command);
+            authorizer.onRequest();
             if (access().isLimited() && !authorizer.authorizes(command, request)) {
                 return;
             }
@@ -495,6 +496,11 @@ public final class Client implements RequestHandler {
 
     // ---- State that outlives a request
 
+    /** Returns true if a subscription, a blocked read or a transaction is unfinished. */
+    boolean isBusy() {
+        return anyState(ClientState::isBusy) || transaction.isOpen() || transaction.isRunning();
+    }
+
     @Override
     public long heldBytes() {
         long bytes = transaction.heldBytes();
@@ -520,9 +526,7 @@ public final class Client implements RequestHandler {
     @Override
     @SuppressWarnings("EnumOrdinal") // see state()
     public void onChangedRights(boolean isUserDeleted) {
-        boolean isBusy =
-                anyState(ClientState::isBusy) || transaction.isOpen() || transaction.isRunning();
-        if (!isUserDeleted && !isBusy) {
+        if (!isUserDeleted && !authorizer.hasOutdatedWork()) {
             return;
         }
         if (async.isPending()) { // still reply to a user who changed their own permissions

@@ -1,17 +1,48 @@
 package io.sierra.server.commands;
 
 import io.sierra.server.access.Access;
+import io.sierra.server.access.Account;
+import io.sierra.server.access.User;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 import io.sierra.storage.concurrent.OwnedBy;
+import org.jspecify.annotations.Nullable;
 
 /** Checks the command permissions of clients whose user is restricted. */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 final class CommandAuthorizer {
     private final Client client;
 
+    /**
+     * The version of the user under which all unfinished work began, or null if there are several.
+     */
+    private @Nullable User userOfWork;
+
     CommandAuthorizer(Client client) {
         this.client = client;
+    }
+
+    /** Called before each request is authorized. */
+    void onRequest() {
+        User user = currentUser();
+        if (!isUserOfWork(user)) {
+            userOfWork = client.isBusy() ? null : user;
+        }
+    }
+
+    /** The notice of a change can arrive after a request that already had the new permissions. */
+    boolean hasOutdatedWork() {
+        return client.isBusy() && !isUserOfWork(currentUser());
+    }
+
+    @SuppressWarnings("ReferenceEquality") // each change creates a new user
+    private boolean isUserOfWork(@Nullable User user) {
+        return user != null && user == userOfWork;
+    }
+
+    private @Nullable User currentUser() {
+        Account account = client.access().account();
+        return account == null ? null : account.user();
     }
 
     /** Returns true if the request may run, or false if it must wait for the users to load. */
