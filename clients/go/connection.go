@@ -16,6 +16,7 @@ import (
 type command = []any
 
 var temporary = regexp.MustCompile(`^(CONNECTION|UNKNOWN|WRITEERR|TRYAGAIN|CLUSTERDOWN|MAILBOXFULL|ACTORSTOPPED|ERR max number) `)
+var fullDisk = regexp.MustCompile(`^DBOPFAILED .* appends resume when `) // fails a write, but only pauses a worker
 
 // once keeps go-redis from resending a command, which would hide an unknown outcome.
 type once struct{ *redis.Cmd }
@@ -61,7 +62,7 @@ func (s *Store) retry(ctx context.Context, grace time.Duration, commands ...comm
 	}
 	for attempt, writes := 0, commands[0][0] == "MULTI" && len(commands) > 2; ; attempt++ {
 		replies, err := s.send(ctx, grace, commands...)
-		if err == nil || !temporary.MatchString(err.Error()) {
+		if err == nil || !temporary.MatchString(err.Error()) && (writes || !fullDisk.MatchString(err.Error())) {
 			if err != nil && writes && attempt > 0 && !errors.As(err, new(*WrongVersionError)) {
 				err = &RetryTimeoutError{true, err} // only a conflict proves that no earlier attempt was stored
 			}

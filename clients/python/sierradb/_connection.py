@@ -1,5 +1,6 @@
 import logging
 import random
+import re
 import threading
 import time
 from collections.abc import Sequence
@@ -15,6 +16,7 @@ log = logging.getLogger("sierradb")
 _REPLY_SECONDS = 16
 _GRACE_SECONDS = 2  # lets a poll complete after `stop`, so that a worker can settle its page
 _TEMPORARY = {"CONNECTION", "UNKNOWN", "WRITEERR", "TRYAGAIN", "CLUSTERDOWN", "MAILBOXFULL", "ACTORSTOPPED"}
+_FULL_DISK = re.compile("DBOPFAILED .* appends resume when ")  # fails a write, but only pauses a worker
 
 
 def fields(reply: Any) -> dict[bytes, Any]:
@@ -53,7 +55,7 @@ class Retries:
             try:
                 return self._send_once(commands)
             except SierraError as error:
-                if error.code not in _TEMPORARY:
+                if error.code not in _TEMPORARY and (writes or not _FULL_DISK.match(str(error))):
                     # After a write with an unknown outcome, only a conflict proves that nothing was stored.
                     if writes and has_failed and not isinstance(error, WrongVersionError):
                         raise RetryTimeoutError(error, True) from error

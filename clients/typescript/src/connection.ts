@@ -6,6 +6,7 @@ export type Redis = RedisClientType;
 export type Command = (string | number | bigint | Buffer)[];
 
 const TEMPORARY = /^(CONNECTION|UNKNOWN|WRITEERR|TRYAGAIN|CLUSTERDOWN|MAILBOXFULL|ACTORSTOPPED|ERR max number) /;
+const FULL_DISK = /^DBOPFAILED .* appends resume when /; // fails a write, but only pauses a worker
 const EXACT = { [RESP_TYPES.BLOB_STRING]: Buffer, [RESP_TYPES.NUMBER]: String, [RESP_TYPES.MAP]: Array };
 
 const failures = new WeakMap<Redis, unknown>();
@@ -69,7 +70,8 @@ export class Retries {
         const error = errorOf(cause instanceof ErrorReply ? cause.message : `CONNECTION ${String(cause)}`, cause);
         // After a write with an unknown outcome, only a conflict proves that nothing was stored.
         const isInDoubt = writes && hasFailed && !(error instanceof WrongVersionError);
-        if (!TEMPORARY.test(error.message)) throw isInDoubt ? new RetryTimeoutError(true, error) : error;
+        const isTemporary = TEMPORARY.test(error.message) || (!writes && FULL_DISK.test(error.message));
+        if (!isTemporary) throw isInDoubt ? new RetryTimeoutError(true, error) : error;
         if (!hasFailed && !this.signal.aborted) console.warn("sierradb: retrying after", error.message);
         await this.pause(error, writes);
       }

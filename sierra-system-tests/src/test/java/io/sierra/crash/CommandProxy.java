@@ -26,6 +26,7 @@ final class CommandProxy implements AutoCloseable {
     private final List<InetSocketAddress> servers;
     private final Queue<Socket> clients = new ConcurrentLinkedQueue<>();
     private final Queue<String> commands = new ConcurrentLinkedQueue<>();
+    private final Queue<String> pollErrors = new ConcurrentLinkedQueue<>();
     private volatile Map<List<String>, String> redirects = Map.of();
     private volatile String silentFrom = "";
     private final Set<Socket> silent = ConcurrentHashMap.newKeySet();
@@ -42,6 +43,11 @@ final class CommandProxy implements AutoCloseable {
     /** Replaces the stream of the given pairs of a command and a stream. */
     void redirect(Map<List<String>, String> streams) {
         redirects = streams;
+    }
+
+    /** Answers the next EFEED with an error instead of forwarding the command. */
+    void failNextPoll(String error) {
+        pollErrors.add(error);
     }
 
     /** Drops all further replies on each connection that sends this command. */
@@ -108,7 +114,12 @@ final class CommandProxy implements AutoCloseable {
                 if (words.getFirst().equalsIgnoreCase(silentFrom)) {
                     silent.add(client);
                 }
-                server.getOutputStream().write(encode(words));
+                String error = words.getFirst().equals("EFEED") ? pollErrors.poll() : null;
+                if (error == null) {
+                    server.getOutputStream().write(encode(words));
+                } else {
+                    client.getOutputStream().write(("-" + error + "\r\n").getBytes(ISO_8859_1));
+                }
                 commands.add(words.contains("LEAVE") ? "LEAVE" : words.getFirst());
             }
         } catch (IOException _) {

@@ -4,6 +4,8 @@ import static io.sierra.crash.InvariantViolation.require;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.resp.ErrorReplies;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -156,6 +158,17 @@ final class LanguageClientChecks {
             String stranger = "stranger:wrong@" + proxy.address();
             driver.start(stranger, "follow  allowed-@").ends("WRONGPASS");
             driver.start(stranger, "append allowed-@ any 1").ends("WRONGPASS");
+        }
+    }
+
+    void fullDisk() throws IOException, InterruptedException {
+        call("EAPPEND full-@ Good");
+        try (CommandProxy proxy = new CommandProxy(List.of(server))) {
+            proxy.failNextPoll(ErrorReplies.of(new Failure.DiskFull(0)));
+            DriverJob worker = driver.start(proxy.address(), "work full-@ a");
+            worker.awaitLines("event ", 1);
+            worker.cancel();
+            worker.returns("first Good", "event full-@ 0");
         }
     }
 

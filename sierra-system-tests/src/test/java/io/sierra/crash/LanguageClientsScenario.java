@@ -103,6 +103,7 @@ final class LanguageClientsScenario {
                         LanguageClientChecks::longTrimmedAndDeletedStreams,
                         LanguageClientChecks::lostReplies,
                         LanguageClientChecks::laggingNode,
+                        LanguageClientChecks::fullDisk,
                         LanguageClientChecks::permissions);
         // These depend on timers, so they do not compete with the others for the processors.
         List<Step<LanguageClientChecks>> timed =
