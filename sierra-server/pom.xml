@@ -284,7 +284,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Ports for nodes; a quick build makes nothing for tests. -->
+      <!-- The fixtures of the storage tests, which a quick build does not compile. -->
       <id>devices-for-tests</id>
       <activation>
         <property>

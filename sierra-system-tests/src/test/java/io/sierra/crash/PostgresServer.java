@@ -1,9 +1,9 @@
 package io.sierra.crash;
 
+import io.sierra.testing.TestPorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -22,9 +22,7 @@ final class PostgresServer implements AutoCloseable {
     private final String url;
 
     PostgresServer(Path home) throws IOException, InterruptedException {
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            address = new InetSocketAddress(free.getInetAddress(), free.getLocalPort());
-        }
+        address = new InetSocketAddress(InetAddress.getLoopbackAddress(), TestPorts.forNodes(1));
         script = home.resolve("bin/test-postgres").toString();
         folder = Files.createTempDirectory("sierra-postgres").toString();
         url = ShellCommandRunner.run(script, "start", folder, Integer.toString(address.getPort()));

@@ -18,10 +18,9 @@ import io.sierra.server.access.AccessOptions;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.ThreadGate;
 import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestPorts;
 import java.io.IOException;
 import java.math.BigDecimal;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -74,10 +73,7 @@ class ClientFaultsTest {
 
     @Test
     void connect_unreachableOrInvalidAddress_reportsAddressAndReason() throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        int port = TestPorts.forNodes(1);
         assertThatThrownBy(() ->
                         SierraClient.builder()
                                 .nodes("127.0.0.1:" + port, "not-there.invalid")

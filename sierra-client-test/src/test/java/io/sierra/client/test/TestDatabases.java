@@ -7,11 +7,10 @@ import com.mysql.cj.jdbc.MysqlDataSource;
 import io.sierra.client.test.runtime.Scheduler;
 import io.sierra.client.test.runtime.SimulatedDatabase;
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestPorts;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -99,10 +98,7 @@ public final class TestDatabases {
 
     private static String start(String script, String... more) throws IOException {
         String folder = Files.createTempDirectory("sierra-" + script).toString();
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        int port = TestPorts.forNodes(1);
         Stream<String> arguments = Stream.of("start", folder, Integer.toString(port));
         Process process =
                 run(script, Stream.concat(arguments, Stream.of(more)).toArray(String[]::new));

@@ -2,7 +2,7 @@ package io.sierra.cluster.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.TestPorts;
+import io.sierra.testing.TestPorts;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
-import io.sierra.storage.TestPorts;
 import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestPorts;
 import java.io.BufferedReader;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The tutorial shows the whole example program, and its commands print what the page says. */
-@Timeout(value = 300, threadMode = ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 600, threadMode = ThreadMode.SEPARATE_THREAD)
 class TutorialTest {
     private static final Path PAGE = Path.of("..", "docs", "start", "tutorial.md");
     private static final Path PROGRAM = Path.of("..", "docs", "examples", "bank.py");

@@ -10,7 +10,7 @@ import io.sierra.server.admin.AdminListener;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
-import io.sierra.storage.TestPorts;
+import io.sierra.testing.TestPorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -2,9 +2,9 @@ package io.sierra.server.cli.store;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.sierra.storage.TestPorts;
 import io.sierra.storage.backup.internal.ObjectStore;
 import io.sierra.testing.SeaweedFsProcess;
+import io.sierra.testing.TestPorts;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;

@@ -8,9 +8,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestPorts;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,10 +52,7 @@ final class MigrationGuideTest {
         assumeTrue(
                 Files.isDirectory(Path.of("/usr/lib/postgresql")), "PostgreSQL is not installed");
         if (postgresUrl.isEmpty()) {
-            String port;
-            try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-                port = Integer.toString(free.getLocalPort());
-            }
+            String port = Integer.toString(TestPorts.forNodes(1));
             folder = Files.createTempDirectory("sierra-postgres").toString();
             run(POSTGRES, "start", folder, port);
             postgresUrl = "postgresql://postgres@127.0.0.1:" + port;

@@ -1,4 +1,4 @@
-package io.sierra.storage;
+package io.sierra.testing;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -6,8 +6,8 @@ import java.net.ServerSocket;
 import java.util.stream.IntStream;
 
 /**
- * Ports for nodes that tests stop and restart. Another test process could take a merely free port
- * in between, so each process claims a range by listening on the range's last port.
+ * Ports for servers that start slowly or restart. Another test process could take a merely free
+ * port in between, so each process claims a range by listening on the range's last port.
  */
 public final class TestPorts {
     private static final int FIRST = 20_000;
@@ -30,7 +30,7 @@ public final class TestPorts {
         for (int last = FIRST + RANGE - 1; last < END; last += RANGE) {
             try {
                 return listen(last);
-            } catch (IOException _) {
+            } catch (IOException e) {
                 // Another process has claimed this range.
             }
         }
@@ -52,9 +52,10 @@ public final class TestPorts {
     }
 
     private static boolean isFree(int port) {
-        try (ServerSocket _ = listen(port)) {
+        try {
+            listen(port).close();
             return true;
-        } catch (IOException _) {
+        } catch (IOException e) {
             return false;
         }
     }
