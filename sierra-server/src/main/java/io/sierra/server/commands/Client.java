@@ -188,7 +188,7 @@ public final class Client implements RequestHandler {
         try {
             command = commandOf(request);
             rejectedTransaction.requireOutside(command);
-            authorizer.onRequest();
+            authorizer.trackUser();
             if (access().isLimited() && !authorizer.authorizes(command, request)) {
                 return;
             }

@@ -22,27 +22,20 @@ final class CommandAuthorizer {
         this.client = client;
     }
 
-    /** Called before each request is authorized. */
-    void onRequest() {
-        User user = currentUser();
-        if (!isUserOfWork(user)) {
+    /** Notes the current version of the user. Call before each request is authorized. */
+    @SuppressWarnings("ReferenceEquality") // each change creates a new user
+    void trackUser() {
+        Account account = client.access().account();
+        User user = account == null ? null : account.user();
+        if (user != userOfWork) {
             userOfWork = client.isBusy() ? null : user;
         }
     }
 
     /** The notice of a change can arrive after a request that already had the new permissions. */
     boolean hasOutdatedWork() {
-        return client.isBusy() && !isUserOfWork(currentUser());
-    }
-
-    @SuppressWarnings("ReferenceEquality") // each change creates a new user
-    private boolean isUserOfWork(@Nullable User user) {
-        return user != null && user == userOfWork;
-    }
-
-    private @Nullable User currentUser() {
-        Account account = client.access().account();
-        return account == null ? null : account.user();
+        trackUser();
+        return userOfWork == null && client.isBusy();
     }
 
     /** Returns true if the request may run, or false if it must wait for the users to load. */
