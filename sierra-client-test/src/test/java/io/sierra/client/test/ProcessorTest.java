@@ -29,6 +29,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -269,7 +270,7 @@ class ProcessorTest {
     @Test
     void failingEvents_areParkedOnlyIfOtherEventsSucceed() throws SQLException {
         Map<String, Integer> attempts = new ConcurrentHashMap<>();
-        List<Appended> stored = append(1);
+        List<Appended> stored = new ArrayList<>(append(1));
         try (Subscription subscription =
                 totals.intoSql(
                         database,
@@ -288,7 +289,7 @@ class ProcessorTest {
             await(() -> attempts.values().stream().mapToInt(i -> i).sum() > 4 * STREAMS);
             assertThat(totals.parked(database).list()).hasSizeLessThan(STREAMS / 2);
             await(() -> {
-                append("good", 1);
+                stored.add(append("good", 1));
                 return totals.parked(database).list().size() == STREAMS;
             });
             awaitHandledOrParked(subscription, stored);
