@@ -12,6 +12,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -101,6 +102,12 @@ public record MetaFile(
             MetaFile meta = read(device);
             meta.check(device, options);
             return meta;
+        }
+        if (device.exists(BackupDirectoryLayout.UNFINISHED_RESTORE)) {
+            throw new IOException(
+                    device.describe(PATH)
+                            + " is missing, because the directory holds an interrupted restore: run"
+                            + " the restore again");
         }
         if (!device.list("buckets").isEmpty()) {
             throw new IOException(missing(device) + ", or start with another directory");

@@ -20,6 +20,7 @@ import io.sierra.storage.backup.internal.LaterDeletions;
 import io.sierra.storage.backup.internal.UnreadablePartitionException;
 import io.sierra.storage.backup.internal.delta.ContinuousBackup;
 import io.sierra.storage.backup.internal.restore.FallbackRestore;
+import io.sierra.storage.backup.internal.restore.RestoreSettings;
 import io.sierra.storage.backup.internal.targets.TargetLocation;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MemoryDevice;
@@ -932,10 +933,15 @@ final class ContinuousBackupTest {
         try (BackupTarget target = location.open()) {
             var request =
                     new FallbackRestore.Request(
-                            target.ids().getLast(), now, LaterDeletions.ALL, /* salvages= */ false);
+                            target.ids().getLast(),
+                            now,
+                            LaterDeletions.ALL,
+                            /* salvages= */ false,
+                            RestoreSettings.DEFAULT);
             bucket.interceptor =
                     read -> {
-                        if (read.startsWith("read") && device.exists(TestStore.dataFile(2))) {
+                        if (device.exists(TestStore.dataFile(0))
+                                && device.exists(TestStore.dataFile(1))) {
                             throw new IOException("injected");
                         }
                     };

@@ -181,7 +181,8 @@ public record BackupManifest(
         return store.storeId();
     }
 
-    List<SegmentCopy> segmentsOf(int bucketId) {
+    @Internal
+    public List<SegmentCopy> segmentsOf(int bucketId) {
         return segments.stream().filter(copy -> copy.bucketId() == bucketId).toList();
     }
 

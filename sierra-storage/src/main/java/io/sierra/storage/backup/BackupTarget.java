@@ -475,7 +475,8 @@ public final class BackupTarget implements AutoCloseable {
         }
     }
 
-    Optional<String> checksumProblem(SegmentCopy copy, String sha256) {
+    @Internal
+    public Optional<String> checksumProblem(SegmentCopy copy, String sha256) {
         return sha256.equals(copy.sha256())
                 ? Optional.empty()
                 : Optional.of(
@@ -676,7 +677,8 @@ public final class BackupTarget implements AutoCloseable {
     }
 
     /** Returns the length of a file's log; a packed file has space for one more frame after it. */
-    static long logBytes(DeviceFile file) throws IOException {
+    @Internal
+    public static long logBytes(DeviceFile file) throws IOException {
         return file.size() - (file.isPacked() ? FrameEncoder.lengthOfEmpty() : 0);
     }
 

@@ -146,7 +146,8 @@ public final class RecoveryPoints {
     public Set<Integer> laggingInNewest() throws IOException {
         List<String> bases = target.baseIds();
         if (bases.isEmpty()) {
-            return target.markedLagging(target.ids().getLast());
+            List<String> ids = target.ids();
+            return ids.isEmpty() ? Set.of() : target.markedLagging(ids.getLast());
         }
         return log.newestAfter(
                         BackupId.deltaOf(bases.getLast()) - 1,

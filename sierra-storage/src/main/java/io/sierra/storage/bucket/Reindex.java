@@ -5,15 +5,17 @@ import io.sierra.storage.index.IndexFiles;
 import io.sierra.storage.index.SegmentRange;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappingCache;
+import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -28,16 +30,27 @@ public final class Reindex implements AutoCloseable {
     private final Device device;
     private final int bucketId;
     private final MappingCache mappings;
+    private final BucketFiles files;
     private final DamageNotes notes;
     private final IndexFiles indexes;
 
     /** Starts to reindex a bucket with the given partitions, and deletes its catalogue. */
     public Reindex(Device device, UUID storeId, int bucketId, Collection<Integer> partitionIds)
             throws IOException {
+        this(device, storeId, bucketId, partitionIds, _ -> {});
+    }
+
+    Reindex(
+            Device device,
+            UUID storeId,
+            int bucketId,
+            Collection<Integer> partitionIds,
+            Consumer<UnconfirmedEntry> observer)
+            throws IOException {
         partitionIds.forEach(id -> logs.put(id, new PartitionLog(id, _ -> {})));
         mappings = new MappingCache(device, /* maxMappings= */ 1);
         notes = DamageNotes.read(device, bucketId, partitionIds);
-        BucketFiles files =
+        files =
                 new BucketFiles(
                         device,
                         mappings,
@@ -47,14 +60,14 @@ public final class Reindex implements AutoCloseable {
                         Runnable::run,
                         InstantSource.system(),
                         FeatureGate.OPEN,
-                        new SplittableRandom(), // unused, as no frames are written
+                        new SecureRandom(),
                         /* eraseDelayMillis= */ 0);
         indexes =
                 new IndexFiles(
                         device,
                         mappings,
                         SegmentId.bucketDirectory(bucketId),
-                        new SealedSegmentReplayer(files, bucketId, logs, notes));
+                        new SealedSegmentReplayer(files, bucketId, logs, notes, observer));
 
         Catalogue.delete(device, bucketId);
         this.device = device;
@@ -63,6 +76,17 @@ public final class Reindex implements AutoCloseable {
 
     public void rebuild(int segmentNumber) throws IOException {
         indexes.rebuild(segmentNumber);
+    }
+
+    /** Like {@link #rebuild}, within a heap limit. May run concurrently for different segments. */
+    void build(int segmentNumber, long heapBytes) throws IOException {
+        indexes.build(
+                segmentNumber,
+                Math.clamp(heapBytes / SegmentLengths.INDEX_BYTES_PER_EVENT, 1, Integer.MAX_VALUE));
+    }
+
+    BucketFiles files() {
+        return files;
     }
 
     /** Deletes the matching index runs. Their segments then need indexes of their own. */

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,9 +45,21 @@ final class SealedSegmentReplayer implements SegmentEvents {
     private final int bucketId;
     private final Map<Integer, PartitionLog> logs;
     private final DamageNotes notes;
+    private final Consumer<UnconfirmedEntry> observer;
 
     SealedSegmentReplayer(
             BucketFiles files, int bucketId, Map<Integer, PartitionLog> logs, DamageNotes notes) {
+        this(files, bucketId, logs, notes, _ -> {});
+    }
+
+    /** Creates a replayer that also passes each committed entry to an observer. */
+    SealedSegmentReplayer(
+            BucketFiles files,
+            int bucketId,
+            Map<Integer, PartitionLog> logs,
+            DamageNotes notes,
+            Consumer<UnconfirmedEntry> observer) {
+        this.observer = observer;
         this.files = files;
         this.bucketId = bucketId;
         this.logs = logs;
@@ -297,6 +310,7 @@ final class SealedSegmentReplayer implements SegmentEvents {
         @Override
         public void onConfirmed(int partitionId, UnconfirmedEntry entry) {
             entry.addTo(sink, partitionId);
+            observer.accept(entry);
         }
 
         @Override

@@ -18,7 +18,7 @@ public record SegmentLengths(
             new SegmentLengths(8L << 20, 1L << 20, /* maxEvents= */ 40_000, /* maxParts= */ 25);
 
     /** Upper bound for the heap that one event takes in the open index. */
-    private static final int INDEX_BYTES_PER_EVENT = 110;
+    static final int INDEX_BYTES_PER_EVENT = 110;
 
     /** Creates thresholds for segments with a single index part. */
     public SegmentLengths(long spareAfterBytes, long sealAtCloseBytes, int maxEvents) {

@@ -1,5 +1,6 @@
 package io.sierra.storage.index;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.segment.SegmentId;
@@ -67,6 +68,12 @@ public final class IndexFiles {
         for (SegmentRange run : store.listRuns()) {
             if (shouldDelete.test(run)) store.deleteRun(run);
         }
+    }
+
+    /** Like {@link #rebuild}, with a limit for the events on the heap. */
+    @Internal
+    public void build(int segmentNumber, int maxHeapEvents) throws IOException {
+        store.build(segmentNumber, maxHeapEvents).discard();
     }
 
     /** Rebuilds the index of a sealed segment, replacing each file atomically. */

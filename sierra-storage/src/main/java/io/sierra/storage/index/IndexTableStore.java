@@ -141,7 +141,9 @@ final class IndexTableStore {
     IndexTable rebuild(int segment, Part part, LongConsumer readBytes) throws IOException {
         IndexTable table;
         if (part.isWhole()) {
-            table = new SegmentRebuild(segment, WritePace.PROMPT).run(readBytes);
+            table =
+                    new SegmentRebuild(segment, WritePace.PROMPT, MAX_REBUILD_HEAP_EVENTS)
+                            .run(readBytes);
         } else {
             OpenIndex index = new OpenIndex(segment, part);
             long end = replay(segment, part, index, readBytes);
@@ -151,9 +153,14 @@ final class IndexTableStore {
         return table;
     }
 
+    /** Builds the first index of a segment, with at most the given events on the heap. */
+    IndexTable build(int segment, int maxHeapEvents) throws IOException {
+        return new SegmentRebuild(segment, WritePace.PROMPT, maxHeapEvents).run(_ -> {});
+    }
+
     /** Reindexes a segment after compaction. Throttled, and not counted as a rebuild. */
     IndexTable renew(int segment) throws IOException {
-        return new SegmentRebuild(segment, WritePace.STEADY).run(_ -> {});
+        return new SegmentRebuild(segment, WritePace.STEADY, MAX_REBUILD_HEAP_EVENTS).run(_ -> {});
     }
 
     boolean mayBeStale() {
@@ -165,9 +172,11 @@ final class IndexTableStore {
         private final int segment;
         private final List<IndexTable> written = new ArrayList<>();
         private final WritePace pace;
+        private final int maxHeapEvents;
         private OpenIndex index;
 
-        SegmentRebuild(int segment, WritePace pace) {
+        SegmentRebuild(int segment, WritePace pace, int maxHeapEvents) {
+            this.maxHeapEvents = maxHeapEvents;
             this.pace = pace;
             this.segment = segment;
             this.index = new OpenIndex(segment);
@@ -193,7 +202,7 @@ final class IndexTableStore {
 
         private void add(EventSink.Item item) {
             try {
-                if (index.itemCount() >= MAX_REBUILD_HEAP_EVENTS) writePart(item.frameFileOffset());
+                if (index.itemCount() >= maxHeapEvents) writePart(item.frameFileOffset());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

@@ -23,6 +23,7 @@ final class BackupProgress implements BackupListener, AutoCloseable {
     private final ReadThrottle throttle;
     private long plannedBytes;
     private long readBytes;
+    private int passes = 1;
     private long corruptionCount;
     private final Set<String> shortcomings = new LinkedHashSet<>();
     private Set<String> reported = Set.of();
@@ -44,7 +45,9 @@ final class BackupProgress implements BackupListener, AutoCloseable {
             } else if (path != null) {
                 try {
                     if (file == null) {
-                        file = new PrintWriter(Files.newBufferedWriter(path));
+                        file =
+                                new PrintWriter(
+                                        Files.newBufferedWriter(path), /* autoFlush= */ true);
                         first.forEach(file::println);
                     }
                     file.println(ControlCharacters.escape(line));
@@ -87,7 +90,7 @@ final class BackupProgress implements BackupListener, AutoCloseable {
     @Override
     public void read(long lengthBytes) {
         readBytes += lengthBytes;
-        progress.update(readBytes, plannedBytes == 0 ? Double.NaN : fraction());
+        progress.update(readBytes / passes, plannedBytes == 0 ? Double.NaN : fraction());
         throttle.await(readBytes, progress.seconds());
     }
 
@@ -138,6 +141,11 @@ final class BackupProgress implements BackupListener, AutoCloseable {
     /** Suppresses the problems that an earlier run has already printed. */
     void continueAfter(BackupProgress earlier) {
         reported = earlier.shortcomings;
+    }
+
+    /** Makes the displayed size and rate count each byte once, although it is read repeatedly. */
+    void setPasses(int count) {
+        passes = count;
     }
 
     void listSkippedIn(Path file) {

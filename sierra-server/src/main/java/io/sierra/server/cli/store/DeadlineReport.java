@@ -1,17 +1,12 @@
 package io.sierra.server.cli.store;
 
-import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.check.SegmentFile;
-import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.deadline.internal.PendingDeadline;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ListIncompleteException;
 import io.sierra.storage.read.PartitionLoadingException;
-import io.sierra.storage.segment.FrameReader;
-import io.sierra.storage.segment.FrameWalk;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -29,6 +24,9 @@ final class DeadlineReport {
     /** How long the count may delay a restore. */
     private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+    /** Leaves compaction to the server, which can return segments to cold storage. */
+    private static final long NO_COMPACTION_MILLIS = TimeUnit.DAYS.toMillis(36_500);
+
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final long nowMillis = System.currentTimeMillis();
@@ -45,14 +43,11 @@ final class DeadlineReport {
         StoreOptions options =
                 StoreOptions.defaults()
                         .withPartitioning(meta.partitionCount(), meta.bucketCount())
-                        .withSegmentSizeBytes(meta.segmentSizeBytes());
+                        .withSegmentSizeBytes(meta.segmentSizeBytes())
+                        .withEraseDelayMillis(NO_COMPACTION_MILLIS);
         DeadlineReport report = new DeadlineReport();
-        try {
-            if (report.mayHaveDeadlines(directory)) {
-                try (EventStore store = EventStore.open(directory, options)) {
-                    report.count(store.reader(), store.reader().watermarks(meta.partitioning()));
-                }
-            }
+        try (EventStore store = EventStore.open(directory, options)) {
+            report.count(store.reader(), store.reader().watermarks(meta.partitioning()));
         } catch (IOException e) {
             out.printf("Pending deadlines were not counted: %s%n%s%n", e.getMessage(), ADVICE);
             return;
@@ -63,37 +58,6 @@ final class DeadlineReport {
                     "Pending deadlines: %s%,d; overdue: %s%,d.%n%s%n",
                     bound, report.pending, bound, report.overdue, ADVICE);
         }
-    }
-
-    /** A scan is much faster than the stream list that the count needs. */
-    private boolean mayHaveDeadlines(Path directory) throws IOException {
-        try (StoreFiles files = StoreFiles.open(directory)) {
-            for (int bucketId = 0; bucketId < files.meta().bucketCount(); bucketId++) {
-                for (SegmentFile segment : files.segments(bucketId)) {
-                    if (System.nanoTime() - startNanos > MAX_WAIT_NANOS / 2
-                            || (segment.hasFrames() && hasDeadlineRecord(files, segment))) {
-                        return true;
-                    }
-                }
-            }
-        }
-        return false;
-    }
-
-    private static boolean hasDeadlineRecord(StoreFiles files, SegmentFile segment)
-            throws IOException {
-        try (FrameWalk frames = files.walk(segment, _ -> {})) {
-            FrameReader frame = frames.frame();
-            while (frames.nextValid()) {
-                while (frame.kind().hasEvents() && frame.nextEvent()) {
-                    byte[] stream = frame.isExpired() ? new byte[0] : frame.streamId().utf8();
-                    if (Deadline.hasPrefix(stream, stream.length)) {
-                        return true;
-                    }
-                }
-            }
-        }
-        return false;
     }
 
     private void count(EventReader reader, long[] watermarks) throws IOException {

@@ -5,16 +5,18 @@ import static java.util.Objects.requireNonNull;
 import io.sierra.server.cli.tool.Progress;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
-import io.sierra.storage.archive.internal.RestoreDrillGuard;
+import io.sierra.server.config.internal.ServerConfig;
 import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.RecoveryPoints;
+import io.sierra.storage.backup.Restore;
 import io.sierra.storage.backup.internal.BackupDirectoryLayout;
-import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.backup.internal.LaterDeletions;
 import io.sierra.storage.backup.internal.RestoreProblem;
 import io.sierra.storage.backup.internal.restore.FallbackRestore;
+import io.sierra.storage.backup.internal.restore.RestoreSettings;
 import io.sierra.storage.backup.internal.targets.TargetLocation;
+import io.sierra.storage.bucket.internal.ArchiveTiming;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -38,7 +40,10 @@ import picocli.CommandLine.Parameters;
             "The data directory must be empty, or hold an unfinished restore, whose verified"
                 + " segments are reused. The command verifies the checksum of every file and builds"
                 + " the indexes. If a base is corrupt, the command uses an older base and its"
-                + " deltas."
+                + " deltas.",
+            "The command reads the settings of the server. With segment.codec, it compresses the"
+                + " segments. With archive.directory, it moves the oldest segments to cold storage"
+                + " while disk space is short."
         },
         exitCodeList = {
             "0:Success.",
@@ -137,16 +142,31 @@ final class RestoreCommand extends StoreCommand {
                             + " one");
         }
         Optional<Instant> time = Optional.ofNullable(toTime).map(this::parseTime);
+        ServerConfig config = serverConfig();
+        config.codec().requireAvailable();
         try (TargetLocation location =
                         TargetArgument.openPatiently(
                                 requireNonNull(target), this::inWorkingDirectory, err());
                 BackupTarget backups = location.open()) {
             return restore(
-                    backups, request(backups, time), time.isPresent() || location.isContinuous());
+                    backups,
+                    request(backups, time, settingsOf(config)),
+                    config.settings().directory(),
+                    time.isPresent() || location.isContinuous());
         }
     }
 
-    private FallbackRestore.Request request(BackupTarget backups, Optional<Instant> time)
+    private RestoreSettings settingsOf(ServerConfig config) {
+        Path cold = config.settings().archive().directory();
+        return new RestoreSettings(
+                config.codec(),
+                cold == null ? null : cold.toString(),
+                new ArchiveTiming(config.archiveGrace(), System::nanoTime),
+                isDrill);
+    }
+
+    private FallbackRestore.Request request(
+            BackupTarget backups, Optional<Instant> time, RestoreSettings settings)
             throws IOException {
         Instant until = time.orElse(Instant.ofEpochMilli(backup == null ? Long.MAX_VALUE : 0));
         if (backup != null && (time.isPresent() || !backups.ids().contains(backup))) {
@@ -161,13 +181,14 @@ final class RestoreCommand extends StoreCommand {
                 backup == null ? new RecoveryPoints(backups).startIdOf(time) : backup,
                 until,
                 skipLaterDeletions ? LaterDeletions.NONE : applied,
-                salvages);
+                salvages,
+                settings);
     }
 
-    private int restore(BackupTarget backups, FallbackRestore.Request request, boolean isByTime)
-            throws IOException, SettingsException {
+    private int restore(
+            BackupTarget backups, FallbackRestore.Request request, Path directory, boolean isByTime)
+            throws IOException {
         PrintWriter out = out();
-        Path directory = dataDirectory();
         RestoreReport report = report(directory, isByTime);
         Optional<Instant> newest =
                 toTime != null || backup != null
@@ -179,26 +200,26 @@ final class RestoreCommand extends StoreCommand {
                     .map(RestoreProblem.FutureRecoveryPoint::new)
                     .ifPresent(problems::add);
         }
-        BackupManifest manifest;
+        Restore.Result result;
         int exitCode;
-        try (Device device = FallbackRestore.open(directory);
+        try (Device device = Restore.openEmpty(directory);
                 BackupProgress progress =
                         new BackupProgress(
-                                err(), progress(Progress.Unit.BYTES), ReadThrottle.UNLIMITED)) {
+                                err(),
+                                progress(Progress.Unit.BYTES).withLogLines(),
+                                ReadThrottle.UNLIMITED)) {
+            progress.setPasses(2); // one to copy, and one to index
             progress.listSkippedIn(directory.resolve(BackupDirectoryLayout.SKIPPED_DELETIONS));
             FallbackRestore.Outcome outcome =
                     new FallbackRestore(backups, request, device, progress).run();
             problems.addAll(0, outcome.problems());
-            manifest = outcome.restored();
-            if (manifest == null) {
+            result = outcome.restored();
+            if (result == null) {
                 throw report.failure(problems);
             }
-            IdFile.HISTORY.create(device);
-            if (isDrill) {
-                RestoreDrillGuard.mark(device);
-            }
+            BackupManifest manifest = result.manifest();
             double seconds = progress.end();
-            printNotes(backups, manifest, newest);
+            printNotes(result, newest);
             exitCode = report.print(problems, err());
             err().flush();
             progress.printDeletions(out);
@@ -214,7 +235,9 @@ final class RestoreCommand extends StoreCommand {
                     seconds);
             out.flush();
         }
-        DeadlineReport.print(directory, manifest.store(), out);
+        if (result.hasDeadlineRecords()) {
+            DeadlineReport.print(directory, result.manifest().store(), out);
+        }
         out.println(CONSUMER_ADVICE);
         out.flush();
         return exitCode;
@@ -227,15 +250,19 @@ final class RestoreCommand extends StoreCommand {
                 (backup == null ? "" : " --backup " + ShellWord.of(backup))
                         + (toTime == null ? "" : " --to-time " + toTime),
                 (skipLaterDeletions ? " --as-it-was" : undoTrims ? " --undo-trims" : "")
-                        + (isDrill ? " --drill" : ""),
+                        + (isDrill ? " --drill" : "")
+                        + configFile().map(file -> " --config " + ShellWord.of(file)).orElse(""),
                 salvages,
                 /* needsAllTombstones= */ isByTime && !skipLaterDeletions);
     }
 
-    private void printNotes(BackupTarget backups, BackupManifest restored, Optional<Instant> newest)
-            throws IOException {
+    private void printNotes(Restore.Result result, Optional<Instant> newest) {
+        BackupManifest restored = result.manifest();
+        result.coldDirectory()
+                .ifPresent(cold ->
+                        out().println("the oldest segments are in cold storage, in " + cold));
         BackupProgress.printConsistencyNote(restored, out());
-        if (backups.isPartial(restored)) {
+        if (result.isPartial()) {
             PartialStoreWarning.printForPartialBackup(restored, err());
         } else {
             PartialStoreWarning.printForBackup(restored.store(), err());

@@ -5,10 +5,12 @@ import io.sierra.server.cli.tool.ToolCommand;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
 import io.sierra.server.config.SettingsLoader;
+import io.sierra.server.config.internal.ServerConfig;
 import io.sierra.storage.check.StoreFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -33,18 +35,27 @@ public abstract class StoreCommand extends ToolCommand {
         this.host = host;
     }
 
+    final Optional<Path> configFile() {
+        return Optional.ofNullable(configFile);
+    }
+
     final boolean hasDirOption() {
         return directory != null;
     }
 
     /** Loads the settings, prints any warnings about them, and returns the data directory. */
     protected final Path dataDirectory() throws SettingsException {
-        SettingsLoader.Loaded loaded =
-                SettingsLoader.load(
+        return serverConfig().settings().directory();
+    }
+
+    /** Loads the settings, and prints any warnings about them. */
+    final ServerConfig serverConfig() throws SettingsException {
+        ServerConfig loaded =
+                SettingsLoader.loadConfig(
                         host, configFile, directory == null ? Map.of() : Map.of("dir", directory));
         loaded.warnings().forEach(warning -> err().println("sierradb: " + warning));
         err().flush();
-        return loaded.settings().directory();
+        return loaded;
     }
 
     final StoreFiles openStore() throws IOException, SettingsException {

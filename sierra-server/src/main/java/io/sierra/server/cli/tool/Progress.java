@@ -1,5 +1,6 @@
 package io.sierra.server.cli.tool;
 
+import io.sierra.protocol.internal.Internal;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Locale;
@@ -7,9 +8,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
-/** A one-line progress bar. Prints nothing without a terminal, because cron mails all output. */
+/**
+ * A one-line progress bar. By default, prints nothing without a terminal, because cron mails all
+ * output.
+ */
 public final class Progress {
     private static final long REDRAW_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final String CLEARED_LINE = "\r\033[K";
     private static final int BAR_WIDTH = 30;
 
@@ -37,6 +42,8 @@ public final class Progress {
     private final long startNanos;
     private long lastRedrawNanos;
     private boolean isDrawn;
+    private boolean logsLines;
+    private long lastLineNanos;
 
     /** Creates a progress bar; {@code isTerminal} is evaluated only when a redraw is due. */
     public Progress(
@@ -66,6 +73,14 @@ public final class Progress {
                 System::nanoTime);
     }
 
+    /** Prints a line every ten seconds if there is no terminal, as in the log of a container. */
+    @Internal
+    public Progress withLogLines() {
+        logsLines = true;
+        lastLineNanos = startNanos;
+        return this;
+    }
+
     /** Redraws the bar at most every 200 ms; {@code fraction} is 0 to 1, or NaN if unknown. */
     public void update(long count, double fraction) {
         long now = nanoClock.getAsLong();
@@ -73,6 +88,10 @@ public final class Progress {
             lastRedrawNanos = now;
             if (isTerminal.getAsBoolean()) {
                 draw(count, fraction);
+            } else if (logsLines && now - lastLineNanos >= LOG_INTERVAL_NANOS) {
+                lastLineNanos = now;
+                out.println(text(count, fraction));
+                out.flush();
             }
         }
     }
@@ -102,20 +121,16 @@ public final class Progress {
 
     private void draw(long count, double fraction) {
         isDrawn = true;
-        String text = unit.text(count, seconds());
-        if (Double.isNaN(fraction)) {
-            out.print(CLEARED_LINE + text);
-        } else {
-            out.print(
-                    "%s[%s] %s, %.0f %%, %s left"
-                            .formatted(
-                                    CLEARED_LINE,
-                                    bar(fraction),
-                                    text,
-                                    fraction * 100,
-                                    timeLeft(fraction)));
-        }
+        String bar = Double.isNaN(fraction) ? "" : "[" + bar(fraction) + "] ";
+        out.print(CLEARED_LINE + bar + text(count, fraction));
         out.flush();
+    }
+
+    private String text(long count, double fraction) {
+        String text = unit.text(count, seconds());
+        return Double.isNaN(fraction)
+                ? text
+                : "%s, %.0f %%, %s left".formatted(text, fraction * 100, timeLeft(fraction));
     }
 
     private static String bar(double fraction) {

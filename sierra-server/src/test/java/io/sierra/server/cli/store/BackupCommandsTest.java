@@ -73,6 +73,25 @@ final class BackupCommandsTest {
     }
 
     @Test
+    void restore_compressesByTheConfigurationFileOfTheServer() throws IOException {
+        run("backup", "target", "--dir", "data");
+        Files.writeString(home.resolve("server.toml"), "[segment]\ncodec = \"zstd\"\n");
+
+        CommandLineResult restored =
+                run("restore", "target", "--dir", "restored", "--config", "server.toml");
+
+        assertThat(restored.exitCode()).as(restored.err()).isZero();
+        assertThat(
+                        Files.size(
+                                home.resolve("restored")
+                                        .resolve(
+                                                home.resolve("data")
+                                                        .relativize(filled.segment(0, 0)))))
+                .isLessThan(Files.size(filled.segment(0, 0)));
+        assertThat(run("verify", "--dir", "restored").exitCode()).isZero();
+    }
+
+    @Test
     void failedBackup_removesItsFiles() throws IOException {
         assertThat(run("backup", "target", "--dir", "data").exitCode()).isZero();
         Path manifests = home.resolve("target/manifests");

@@ -7,26 +7,22 @@ import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.BrokenChainException;
-import io.sierra.storage.backup.PartitionHeads;
 import io.sierra.storage.backup.RecoveryPoints;
 import io.sierra.storage.backup.RecoveryPoints.Plan;
 import io.sierra.storage.backup.Restore;
+import io.sierra.storage.backup.RestoreAttempt;
 import io.sierra.storage.backup.internal.LaterDeletions;
 import io.sierra.storage.backup.internal.RestoreProblem;
 import io.sierra.storage.backup.internal.targets.DamagedTargetException;
-import io.sierra.storage.check.IncompletePartitionMarker;
-import io.sierra.storage.check.PendingCut;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.UnreachableException;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Executes the first plan for a recovery point whose files are intact. */
@@ -40,7 +36,11 @@ public final class FallbackRestore {
      * @param salvages true to use corrupt segments if no intact base leads to the recovery point
      */
     public record Request(
-            String startId, Instant until, LaterDeletions deletions, boolean salvages) {}
+            String startId,
+            Instant until,
+            LaterDeletions deletions,
+            boolean salvages,
+            RestoreSettings settings) {}
 
     /**
      * The result of a restore.
@@ -49,7 +49,7 @@ public final class FallbackRestore {
      * @param restored null if no plan has succeeded
      */
     public record Outcome(
-            String startId, @Nullable BackupManifest restored, List<RestoreProblem> problems) {}
+            String startId, Restore.@Nullable Result restored, List<RestoreProblem> problems) {}
 
     private final RecoveryPoints points;
     private final BackupTarget source;
@@ -58,7 +58,7 @@ public final class FallbackRestore {
     private final BackupListener listener;
     private final Map<SegmentCopy, String> corrupt = new HashMap<>();
 
-    /** Prepares a restore into a directory from {@link #open}. */
+    /** Prepares a restore into a directory from {@link Restore#openEmpty}. */
     public FallbackRestore(
             BackupTarget source, Request request, Device device, BackupListener listener) {
         this.points = new RecoveryPoints(source);
@@ -66,11 +66,6 @@ public final class FallbackRestore {
         this.request = request;
         this.device = device;
         this.listener = listener;
-    }
-
-    /** Opens and locks a directory that is empty, or holds an unfinished restore. */
-    public static Device open(Path directory) throws IOException {
-        return RestoreDirectory.open(directory, /* resumes= */ true);
     }
 
     public Outcome run() throws IOException {
@@ -151,48 +146,23 @@ public final class FallbackRestore {
     }
 
     private Outcome execute(Plan plan, BackupManifest backup, boolean salvages) throws IOException {
-        List<RestoreProblem> problems = new ArrayList<>();
         Restore.Result result =
-                new Restore(source, backup, device, listener, request.deletions, problems::add)
+                new RestoreAttempt(
+                                source,
+                                backup,
+                                device,
+                                listener,
+                                request.deletions,
+                                request.settings)
                         .run(
                                 plan.untilMillis(),
                                 plan.isFallback() ? plan.requiredId() : backup.id(),
                                 corrupt,
                                 salvages);
-        BackupManifest restored = result.manifest();
-        restored.damages()
-                .forEach(reason -> problems.add(new RestoreProblem.CorruptSegment(reason)));
-        result.offlineReasons()
-                .forEach((id, reason) ->
-                        problems.add(new RestoreProblem.OfflinePartition(id, reason)));
-        if (request.salvages && !restored.damages().isEmpty()) {
+        List<RestoreProblem> problems = new ArrayList<>(result.problems());
+        if (request.salvages && !result.manifest().damages().isEmpty()) {
             problems.add(new RestoreProblem.UnacceptedLoss());
         }
-        points.unknownLagIn(restored)
-                .map(reason ->
-                        new RestoreProblem.UnknownEarlyEnds(reason, /* isInLaterBackup= */ false))
-                .ifPresent(problems::add);
-        PartitionHeads heads = new PartitionHeads(restored);
-        for (int id : points.laggingIn(restored)) {
-            IncompletePartitionMarker.create(device, id);
-            problems.add(new RestoreProblem.EarlyEnd(id, heads.endOf(id)));
-        }
-        Map<Integer, Long> ends = new TreeMap<>();
-        points.laggingIn(restored).forEach(id -> ends.put(id, heads.endOf(id)));
-        if (points.unknownLagIn(restored).isPresent()) {
-            restored.partitions()
-                    .forEach(each -> ends.put(each.partitionId(), heads.endOf(each.partitionId())));
-        }
-        if (!ends.isEmpty()) {
-            var _ = PendingCut.create(device, ends);
-        }
-        points.optionForMoreThan(restored)
-                .map(RestoreProblem.LongerEarlierPoint::new)
-                .ifPresent(problems::add);
-        if (request.deletions != LaterDeletions.NONE) {
-            points.laggingInNewest()
-                    .forEach(id -> problems.add(new RestoreProblem.LaggingErasures(id)));
-        }
-        return new Outcome(backup.id(), restored, problems);
+        return new Outcome(backup.id(), result, problems);
     }
 }

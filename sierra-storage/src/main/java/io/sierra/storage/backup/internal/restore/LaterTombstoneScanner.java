@@ -60,6 +60,7 @@ public final class LaterTombstoneScanner {
     private final BackupTarget source;
     private final BackupTarget restored;
     private final RecoveryPoints points;
+    private final BackupTarget.Contents contents;
     private final List<String> ids;
     private final LaterDeletions deletions;
     private final BackupManifest manifest;
@@ -123,7 +124,6 @@ public final class LaterTombstoneScanner {
         }
     }
 
-    /** Collects the tombstones of later backups, reading only the segments that differ. */
     public LaterTombstoneScanner(
             BackupTarget source,
             Device device,
@@ -143,9 +143,29 @@ public final class LaterTombstoneScanner {
         this.spool = spool;
         manifest.partitions()
                 .forEach(end -> lastSequences.put(end.partitionId(), end.lastSequence()));
-        BackupTarget.Contents contents = source.contents();
+        contents = source.contents();
 
         ids = contents.readable().stream().map(BackupManifest::id).toList();
+    }
+
+    /** Collects only the tombstones of the deltas that continue the backup without a break. */
+    void scanOwnChain() throws IOException {
+        long end = Long.MAX_VALUE;
+        for (BackupManifest later : contents.readable()) {
+            if (later.id().compareTo(manifest.id()) > 0
+                    && BackupId.isBase(later.id())
+                    && !(points.isFolded(later.id()) && points.haveSameHistory(manifest, later))) {
+                end = BackupId.deltaOf(later.id());
+                break;
+            }
+        }
+        ScanResult chain = new ScanResult();
+        points.scanChain(manifest.id(), end, sinkInto(chain), this::reportUnreadable);
+        spool.accept(chain.records);
+    }
+
+    /** Collects the tombstones of later backups, reading only the segments that differ. */
+    public void scanAll() throws IOException {
         for (String id : source.ids()) {
             // The deltas, or the next base, have the tombstones of a folded base.
             if (id.compareTo(manifest.id()) > 0 && !ids.contains(id) && !points.isFolded(id)) {
@@ -508,13 +528,14 @@ public final class LaterTombstoneScanner {
     }
 
     /** Removes the erased contents from the restored segments; returns true if there were any. */
-    public boolean applyErasures(Device device, long nowNanos) throws IOException {
+    public boolean applyErasures(List<SegmentCopy> segments, Device device) throws IOException {
+        long nowNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
         boolean isChanged = false;
         int count = 0;
         for (int shard = 0; shard < spool.erasureShards(); shard++) {
             ShardErasures erasures = erasuresIn(shard);
             count += erasures.count;
-            for (SegmentCopy copy : manifest.segments()) {
+            for (SegmentCopy copy : segments) {
                 isChanged |= erasures.count > 0 && apply(erasures, copy, device, nowNanos);
             }
         }

@@ -3,8 +3,10 @@ package io.sierra.storage.backup.internal.restore;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.backup.internal.targets.Sha256;
+import io.sierra.storage.bucket.OfflineBucket;
 import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
@@ -13,9 +15,9 @@ import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** The directory of a restore, which keeps the verified segments of a failed run for the next. */
@@ -29,17 +31,21 @@ public record RestoreDirectory(Device device) {
             List.of(
                     "buckets",
                     "unfinished-meta",
+                    "meta.json.tmp",
+                    "clock.txt",
+                    "cut-",
+                    "drill",
+                    "ends-early-",
+                    "history-id",
                     TombstoneSpool.PATH,
                     BackupDirectoryLayout.SKIPPED_DELETIONS);
 
-    /**
-     * Opens and locks a directory that is empty or, if {@code resumes}, has an unfinished restore.
-     */
-    public static Device open(Path directory, boolean resumes) throws IOException {
+    /** Opens and locks a directory that is empty, or holds an unfinished restore. */
+    public static Device open(Path directory) throws IOException {
         Device device = FileDevice.open(directory);
         try {
             if (!IGNORED_FILES.containsAll(device.list(""))
-                    && !(resumes && device.exists(MARKER) && !device.exists(MetaFile.PATH))) {
+                    && !(device.exists(MARKER) && !device.exists(MetaFile.PATH))) {
                 throw new IOException(
                         directory
                                 + " is not empty: specify an empty or new directory, or delete the"
@@ -57,71 +63,145 @@ public record RestoreDirectory(Device device) {
      * Deletes what an earlier run wrote, except for intact segments of the backup, which it
      * returns.
      */
-    public Set<SegmentCopy> keepSegmentsOf(BackupManifest backup) throws IOException {
-        Map<String, SegmentCopy> kept = new HashMap<>();
-        for (SegmentCopy copy : backup.segments()) {
-            String path = backup.idOf(copy).dataFile();
-            if (device.exists(path)) {
-                try (DeviceFile file = device.openForReading(path)) {
-                    if (Sha256.of(file).equals(copy.sha256())) {
-                        kept.put(path, copy);
-                    }
+    public Set<SegmentCopy> keepSegmentsOf(
+            BackupManifest backup, RestoreSettings settings, RestoreWorkers workers)
+            throws IOException {
+        Set<SegmentCopy> kept = new HashSet<>();
+        Set<String> keptPaths = new HashSet<>();
+        for (int id = 0; id < backup.store().bucketCount(); id++) {
+            // These directories identify the owner of the files in cold storage.
+            keptPaths.add(SegmentId.bucketDirectory(id));
+            List<SegmentCopy> copies = backup.segmentsOf(id);
+            for (SegmentCopy copy : copies) {
+                String path = backup.idOf(copy).dataFile();
+                // The open segment must be local and uncompressed.
+                RestoreSettings allowed =
+                        copy.equals(copies.getLast()) ? RestoreSettings.DEFAULT : settings;
+                if (device.exists(path)) {
+                    workers.download(
+                            () -> isReusable(path, copy, allowed),
+                            isReusable -> {
+                                if (isReusable) {
+                                    kept.add(copy);
+                                    keptPaths.add(path);
+                                }
+                            });
                 }
             }
         }
-        deleteExcept(kept.keySet());
-        return Set.copyOf(kept.values());
+        workers.awaitAll();
+        deleteExcept(keptPaths);
+        return kept;
     }
 
-    public void begin() throws IOException {
-        if (!device.exists(MARKER)) {
-            device.create(MARKER).close();
-            device.syncDirectory("");
+    private boolean isReusable(String path, SegmentCopy copy, RestoreSettings settings)
+            throws IOException {
+        Optional<String> link = device.linkTarget(path);
+        if (link.isPresent() && !settings.archivesTo(link.get())) {
+            return false;
+        }
+        try (DeviceFile file = device.openForReading(path)) {
+            return Sha256.of(file).equals(copy.sha256())
+                    || (settings.compresses()
+                            && file.compression() != null
+                            && BackupTarget.logBytes(file) == copy.lengthBytes()
+                            && Sha256.of(file, copy.lengthBytes()).equals(copy.sha256()));
+        } catch (IOException _) {
+            return false; // the target has another copy
         }
     }
 
-    public void finish() throws IOException {
-        device.delete(MARKER);
+    /** Marks the directory as unfinished, and creates the directories of the buckets. */
+    public void begin(int bucketCount) throws IOException {
+        if (!device.exists(MARKER)) {
+            device.create(MARKER).close();
+        }
         device.syncDirectory("");
+        for (int id = 0; id < bucketCount; id++) {
+            device.createDirectories(SegmentId.bucketDirectory(id));
+        }
+    }
+
+    /**
+     * Publishes the {@code meta.json} of the {@link UnfinishedStoreDevice}. That file first
+     * replaces the marker, so that a single rename turns the unfinished directory into a complete
+     * store.
+     */
+    public void finish() throws IOException {
+        device.rename(UnfinishedStoreDevice.physicalPath(MetaFile.PATH), MARKER);
+        device.syncDirectory("");
+        device.rename(MARKER, MetaFile.PATH);
+        try {
+            device.syncDirectory("");
+        } catch (IOException e) {
+            device.rename(MetaFile.PATH, MARKER); // a failed restore must accept a rerun
+            throw e;
+        }
     }
 
     /** Deletes the files of a failed restore as far as possible. */
     public void clear(IOException cause) {
         try {
-            device.delete(MetaFile.PATH);
-            deleteExcept(Set.of());
-            finish();
+            if (device.exists(MARKER) && !device.exists(MetaFile.PATH)) {
+                deleteExcept(Set.of());
+                device.delete(MARKER);
+                device.syncDirectory("");
+            }
         } catch (IOException e) {
             cause.addSuppressed(e);
         }
     }
 
+    private void deleteColdFilesExcept(Set<String> kept) throws IOException {
+        for (int id = 0; device.exists(SegmentId.bucketDirectory(id)); id++) {
+            for (String name : device.list(SegmentId.segmentsDirectory(id))) {
+                int number = SegmentId.numberOf(name);
+                if (number >= 0) {
+                    SegmentId segment =
+                            new SegmentId(id, number, 0); // paths do not depend on the salt
+                    OfflineBucket.deleteColdFiles(
+                            device, segment, kept.contains(segment.dataFile()));
+                }
+            }
+        }
+    }
+
     private void deleteExcept(Set<String> kept) throws IOException {
+        deleteColdFilesExcept(kept);
         for (String name : device.list("")) {
             if (OWN_PREFIXES.stream().anyMatch(name::startsWith)) {
                 var _ = delete(name, kept);
             }
         }
+        device.syncDirectory("");
     }
 
-    /** Deletes a file or a tree, and returns false if it has a kept file. */
+    /** Deletes a file or a tree, and returns false if the tree has a kept segment or directory. */
     private boolean delete(String path, Set<String> kept) throws IOException {
         if (kept.contains(path)) {
+            if (!path.endsWith(".evts")) {
+                var _ = deleteChildren(path, kept);
+            }
             return false;
         }
         try {
             device.delete(path);
         } catch (IOException _) { // a directory that is not empty
-            boolean isEmpty = true;
-            for (String name : device.list(path)) {
-                isEmpty &= delete(path + "/" + name, kept);
-            }
-            if (!isEmpty) {
+            if (!deleteChildren(path, kept)) {
                 return false;
             }
             device.delete(path);
         }
         return true;
+    }
+
+    private boolean deleteChildren(String directory, Set<String> kept) throws IOException {
+        boolean isEmpty = true;
+        for (String name : device.list(directory)) {
+            isEmpty &= delete(directory + "/" + name, kept);
+        }
+        device.syncDirectory(directory);
+        return isEmpty;
     }
 
     /** Replaces a restored segment with the eraser's output. */

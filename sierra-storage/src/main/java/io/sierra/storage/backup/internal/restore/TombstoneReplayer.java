@@ -7,6 +7,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.backup.BackupListener;
 import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.internal.LaterDeletions;
@@ -267,13 +268,17 @@ public final class TombstoneReplayer {
     }
 
     /** Writes the tombstones, except in offline partitions; returns the number written. */
-    public int applyTo(Device device, MetaFile meta) throws IOException {
+    public int applyTo(Device device, MetaFile meta, ColdStorageMover cold) throws IOException {
         StoreOptions options =
                 StoreOptions.defaults()
                         .withPartitioning(meta.partitionCount(), meta.bucketCount())
                         .withSegmentSizeBytes(meta.segmentSizeBytes())
                         .withEraseDelayMillis(COMPACTION_DELAY_MILLIS);
-        try (EventStore store = EventStore.open(device, options)) {
+        try (EventStore store = EventStore.open(device, options);
+                Archiver archiver = cold.archiverOf(store, device)) {
+            if (ColdStorageMover.isUsedBy(store)) {
+                archiver.start(); // or compaction would bring cold segments back to the local disk
+            }
             long[] watermarks = store.reader().watermarks(meta.partitioning());
             if (selected == LaterDeletions.ALL) {
                 forEachShard(store, () -> recordSnapshotKinds(store));

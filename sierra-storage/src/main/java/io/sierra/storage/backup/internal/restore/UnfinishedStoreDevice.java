@@ -4,6 +4,7 @@ import io.sierra.storage.MetaFile;
 import io.sierra.storage.internal.RedirectedDevice;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
+import java.util.Optional;
 
 /**
  * A view of a restore's directory that can be opened as a store before the restore is complete. It
@@ -20,13 +21,32 @@ public final class UnfinishedStoreDevice extends RedirectedDevice {
         this.device = device;
     }
 
-    /** Renames {@code meta.json} to its real name, which completes the restore. */
-    public void finish() throws IOException {
-        device.rename(physicalPath(MetaFile.PATH), MetaFile.PATH);
-        device.syncDirectory("");
+    @Override
+    public Optional<String> linkTarget(String path) throws IOException {
+        return device.linkTarget(path);
     }
 
-    private static String physicalPath(String path) {
+    @Override
+    public void createLink(String path, String target) throws IOException {
+        device.createLink(path, target);
+    }
+
+    @Override
+    public Device outside(String directory) throws IOException {
+        return device.outside(directory);
+    }
+
+    @Override
+    public String identityOf(String directory) throws IOException {
+        return device.identityOf(directory);
+    }
+
+    @Override
+    public long totalBytes() throws IOException {
+        return device.totalBytes();
+    }
+
+    static String physicalPath(String path) {
         return path.startsWith(MetaFile.PATH) ? PREFIX + path : path;
     }
 }

@@ -1,6 +1,7 @@
 /**
  * Tries the plans of a restore, and applies later deletions to the result. Start with {@code
- * FallbackRestore}, then {@code LaterTombstoneScanner}.
+ * FallbackRestore}, then {@code RestoreAttempt}, {@code SegmentPipeline} and {@code
+ * LaterTombstoneScanner}.
  */
 @NullMarked
 package io.sierra.storage.backup.internal.restore;

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Presents an object store as the directory of a backup target. A new file stays on local disk
  * until {@link #rename} uploads it. Changes require the lock. A failed read throws {@link
- * UnreachableException}, so that callers do not mistake an outage for corruption. Not thread-safe.
+ * UnreachableException}, so that callers do not mistake an outage for corruption. Several threads
+ * may read, but only while no thread writes.
  */
 public final class ObjectDevice implements Device {
     /** The root is listed only to detect unrelated files, of which a bucket may have millions. */

@@ -81,6 +81,10 @@ final class ObjectFile implements DeviceFile {
                 length = Math.max(length, 4L * range.bytes.length);
             }
         }
+        // Many files may be read at a time, so a long scan frees the range that it has passed.
+        if (length >= MAX_RANGE_BYTES) {
+            ranges.removeIf(range -> range.start + range.bytes.length == at);
+        }
         if (ranges.size() == MAX_RANGES) {
             ranges.removeLast();
         }

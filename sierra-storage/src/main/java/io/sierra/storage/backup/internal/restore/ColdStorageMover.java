@@ -1,0 +1,193 @@
+package io.sierra.storage.backup.internal.restore;
+
+import io.sierra.storage.EventStore;
+import io.sierra.storage.archive.ArchiveOptions;
+import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.archive.internal.RestoreDrillGuard;
+import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.bucket.BucketArchive;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves restored segments to cold storage, oldest first. After a failed move, the restore continues
+ * as far as the local disk allows. Not thread-safe.
+ */
+public final class ColdStorageMover {
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+    /** An age that no segment reaches, so that segments move only while space is short. */
+    private static final Duration NEVER = Duration.ofDays(1_000_000);
+
+    private final Device device;
+    private final UUID storeId;
+    private final RestoreSettings settings;
+    private final EarlyErasures erasures;
+    private final NavigableMap<SegmentId, BucketArchive> candidates =
+            new TreeMap<>(SegmentPipeline.OLDEST_FIRST);
+    private final Map<SegmentId, Move> inGracePeriod = new HashMap<>();
+
+    /** Why no segment can move; empty if segments can move, and null until the first check. */
+    private @Nullable String obstacle;
+
+    private record Move(BucketArchive archive, long lengthBytes) {}
+
+    public ColdStorageMover(
+            Device device, UUID storeId, RestoreSettings settings, EarlyErasures erasures) {
+        this.device = device;
+        this.storeId = storeId;
+        this.settings = settings;
+        this.erasures = erasures;
+    }
+
+    /** Returns why no segment can move, with the remedy, or an empty string. */
+    String obstacle() {
+        if (obstacle == null) {
+            obstacle = findObstacle();
+        }
+        return obstacle;
+    }
+
+    private String findObstacle() {
+        if (settings.isDrill()) {
+            return "a restore with --drill never writes to cold storage (archive.directory)";
+        }
+        if (settings.coldDirectory() == null) {
+            return "set archive.directory (SIERRA_ARCHIVE_DIRECTORY) to move the oldest segments to"
+                    + " cold storage";
+        }
+        try {
+            return RestoreDrillGuard.objection(device, storeId, open());
+        } catch (IOException e) {
+            return describe(e);
+        }
+    }
+
+    private static String describe(IOException failure) {
+        return "cannot use archive.directory: " + failure.getMessage();
+    }
+
+    private Device open() throws IOException {
+        Device archive = device.outside(Objects.requireNonNull(settings.coldDirectory()));
+        if (!archive.exists(Archiver.MARKER)) {
+            throw new UnreachableException(
+                    "%s does not exist: mount the cold storage directory, or create this file to initialize a new one"
+                            .formatted(archive.describe(Archiver.MARKER)));
+        }
+        return archive;
+    }
+
+    /** Returns the space that cold storage offers to this restore. */
+    long usableBytes() {
+        try {
+            return obstacle().isEmpty() ? open().usableBytes() : 0;
+        } catch (IOException _) {
+            return Long.MAX_VALUE; // not every mount reports free space
+        }
+    }
+
+    void configure(BucketArchive archive) {
+        archive.configure(settings.mayArchive() ? this::open : null, settings.timing());
+    }
+
+    static boolean isUsedBy(EventStore store) {
+        return store.buckets().stream()
+                .anyMatch(bucket ->
+                        bucket.state() instanceof Bucket.Open(BucketStore open)
+                                && open.archive().segments() > 0);
+    }
+
+    /** Returns an archiver for the compactions of a store that the restore has opened. */
+    Archiver archiverOf(EventStore store, Device view) {
+        ArchiveOptions options =
+                settings.mayArchive()
+                        ? new ArchiveOptions(settings.coldDirectory(), NEVER)
+                        : ArchiveOptions.OFF;
+        return new Archiver(store, view, options, InstantSource.system(), settings.timing());
+    }
+
+    /** Allows an indexed segment to move. */
+    void offer(SegmentId segment, BucketArchive archive) {
+        if (!archive.has(segment.segmentNumber()) && !inGracePeriod.containsKey(segment)) {
+            candidates.put(segment, archive);
+        }
+    }
+
+    /** Withdraws a segment whose file has just been moved or replaced, and tracks its new copy. */
+    void onChanged(SegmentId segment, BucketArchive archive) throws IOException {
+        candidates.remove(segment);
+        inGracePeriod.remove(segment);
+        if (archive.isPending(segment.segmentNumber())) {
+            try (DeviceFile file = device.openForReading(segment.dataFile())) {
+                inGracePeriod.put(segment, new Move(archive, file.stored().size()));
+            }
+        }
+    }
+
+    /** Returns the local space that the end of the grace periods will free. */
+    long pendingBytes() {
+        return inGracePeriod.values().stream().mapToLong(Move::lengthBytes).sum();
+    }
+
+    /** Starts to move the oldest segment. Returns false if no segment can move. */
+    boolean moveNext() throws IOException {
+        if (candidates.isEmpty() || !obstacle().isEmpty()) {
+            return false;
+        }
+        SegmentId segment = candidates.firstKey();
+        BucketArchive archive = candidates.firstEntry().getValue();
+        erasures.applyTo(segment);
+        try {
+            archive.move(segment.segmentNumber(), () -> false);
+        } catch (IOException e) {
+            obstacle = describe(e);
+        }
+        onChanged(segment, archive);
+        return true;
+    }
+
+    /** Verifies and links the copies whose grace period has passed. */
+    void settle() throws IOException {
+        for (BucketArchive archive :
+                inGracePeriod.values().stream().map(Move::archive).distinct().toList()) {
+            archive.settle(() -> false);
+        }
+        Map.copyOf(inGracePeriod).forEach(this::forgetIfSettled);
+    }
+
+    private void forgetIfSettled(SegmentId segment, Move move) {
+        if (move.archive.isPending(segment.segmentNumber())) {
+            return;
+        }
+        inGracePeriod.remove(segment);
+        if (!move.archive.has(segment.segmentNumber())) {
+            obstacle =
+                    "a copy in archive.directory was missing or differed after the grace period:"
+                            + " check the mount";
+        }
+    }
+
+    /** Waits until at least one grace period has ended, if any is running. */
+    void awaitOne() throws IOException {
+        int before = inGracePeriod.size();
+        settle();
+        while (before > 0 && inGracePeriod.size() == before) {
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+            settle();
+        }
+    }
+}

@@ -1,0 +1,134 @@
+package io.sierra.storage.backup.internal.restore;
+
+import io.sierra.storage.backup.BackupListener;
+import io.sierra.storage.backup.BackupManifest;
+import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.backup.BackupTarget;
+import io.sierra.storage.backup.internal.LaterDeletions;
+import io.sierra.storage.internal.RedirectedDevice;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.segment.SegmentHeader;
+import io.sierra.storage.segment.SegmentId;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies later erasures to a segment before that segment moves to cold storage, when the rest of
+ * the store is not restored yet. Searches the target at the first use.
+ *
+ * <p>The erasures of another chain of deltas can be matched only with the complete store. The final
+ * {@link LaterTombstoneScanner} applies those erasures, which replaces the affected cold files.
+ */
+public final class EarlyErasures implements Closeable {
+    private final BackupTarget source;
+    private final BackupManifest backup;
+    private final Device device;
+    private final LaterDeletions deletions;
+    private final boolean hasDeltas;
+    private final Device view;
+    private final TombstoneSpool spool;
+    private @Nullable LaterTombstoneScanner scanner;
+    private boolean hasErased;
+
+    public EarlyErasures(
+            BackupTarget source,
+            BackupManifest backup,
+            Device device,
+            LaterDeletions deletions,
+            boolean hasDeltas,
+            int shardRecords) {
+        this.source = source;
+        this.backup = backup;
+        this.device = device;
+        this.deletions = deletions;
+        this.hasDeltas = hasDeltas;
+        this.view = new BackupView(device, source.device(), backup);
+        this.spool = new TombstoneSpool(view, shardRecords);
+    }
+
+    /** Reads the segments from the target, and gives temporary files names of their own. */
+    private static final class BackupView extends RedirectedDevice {
+        private final Device target;
+        private final Map<String, String> files = new HashMap<>();
+
+        BackupView(Device store, Device target, BackupManifest backup) {
+            super(store, path -> path.startsWith(TombstoneSpool.PATH) ? path + "-early" : path);
+            this.target = target;
+            for (SegmentCopy copy : backup.segments()) {
+                files.put(backup.idOf(copy).dataFile(), copy.file());
+            }
+        }
+
+        @Override
+        public boolean exists(String path) throws IOException {
+            return inTarget(path).isPresent() || super.exists(path);
+        }
+
+        @Override
+        public DeviceFile openForReading(String path) throws IOException {
+            Optional<String> file = inTarget(path);
+            return file.isPresent()
+                    ? target.openForReading(file.get())
+                    : super.openForReading(path);
+        }
+
+        private Optional<String> inTarget(String path) throws IOException {
+            String file = files.getOrDefault(path, "");
+            return !file.isEmpty() && target.exists(file) ? Optional.of(file) : Optional.empty();
+        }
+    }
+
+    /** Removes the erased contents from an intact, sealed segment. */
+    void applyTo(SegmentId segment) throws IOException {
+        if (deletions == LaterDeletions.NONE) {
+            return;
+        }
+        if (scanner == null) {
+            scanner = scan();
+        }
+        SegmentCopy local =
+                new SegmentCopy(
+                        segment.bucketId(),
+                        segment.segmentNumber(),
+                        segment.dataFile(),
+                        SegmentHeader.read(device, segment.next(), backup.storeId())
+                                .previousDataEnd(),
+                        /* sha256= */ "",
+                        /* damages= */ List.of());
+        hasErased |= scanner.applyErasures(List.of(local), device);
+    }
+
+    /** Reports nothing, because the final search finds the same problems. */
+    private LaterTombstoneScanner scan() throws IOException {
+        LaterTombstoneScanner later =
+                new LaterTombstoneScanner(
+                        source,
+                        view,
+                        backup,
+                        BackupListener.NONE,
+                        LaterDeletions.ERASURES,
+                        spool,
+                        _ -> {});
+        if (hasDeltas) {
+            later.scanOwnChain();
+        } else {
+            later.scanAll();
+        }
+        return later;
+    }
+
+    public boolean hasErased() {
+        return hasErased;
+    }
+
+    @Override
+    public void close() throws IOException {
+        spool.close();
+    }
+}

@@ -1,0 +1,87 @@
+package io.sierra.storage.backup.internal.restore;
+
+import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.backup.BackupTarget;
+import io.sierra.storage.io.Device;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/** Checks whether a backup can fit on the disk, and names the remedies if the disk is too small. */
+public final class RestoreSpace {
+    private final Device device;
+    private final RestoreSettings settings;
+    private final ColdStorageMover cold;
+    private final long usableBytes;
+
+    /** The size of the data that remains to be restored, as stored in the backup. */
+    private long dataBytes;
+
+    /** The part of {@link #dataBytes} that is not compressed yet. */
+    private long plainBytes;
+
+    /** Measures the free space, and the segments that an earlier run has not left. */
+    public RestoreSpace(
+            Device device,
+            RestoreSettings settings,
+            ColdStorageMover cold,
+            BackupSegments backup,
+            Set<SegmentCopy> kept)
+            throws IOException {
+        this.device = device;
+        this.settings = settings;
+        this.cold = cold;
+        this.usableBytes = device.usableBytes();
+        for (SegmentCopy copy : backup.manifest().segments()) {
+            if (!kept.contains(copy)) {
+                BackupSegments.StoredFile file = backup.fileOf(copy);
+                dataBytes += file.storedBytes();
+                plainBytes += file.isCompressed() ? 0 : file.storedBytes();
+            }
+        }
+    }
+
+    public long dataBytes() {
+        return dataBytes;
+    }
+
+    public void addDeltas(long lengthBytes) {
+        dataBytes += lengthBytes;
+        plainBytes += lengthBytes;
+    }
+
+    /** Throws if the data cannot fit, however well the data compresses. */
+    public void requireFit() throws IOException {
+        long missingBytes = dataBytes - (settings.compresses() ? plainBytes : 0) - usableBytes;
+        if (missingBytes > 0 && missingBytes > cold.usableBytes()) {
+            throw new IOException(shortage());
+        }
+    }
+
+    /** Adds the sizes and the remedies to a failure that a full disk has caused. */
+    public IOException explain(IOException failure) {
+        return BackupTarget.meansFull(failure.getMessage())
+                ? new IOException(failure.getMessage() + "\n" + shortage(), failure)
+                : failure;
+    }
+
+    private String shortage() {
+        List<String> lines = new ArrayList<>();
+        lines.add(
+                "not enough disk space in %s: the backup has %,d bytes to restore, plus indexes, but only %,d are free"
+                        .formatted(device.describe(""), dataBytes, usableBytes));
+        lines.add("use a larger volume, or pass the settings of the server with --config");
+        if (!settings.compresses() && plainBytes > 0) {
+            lines.add(
+                    "set segment.codec = \"zstd\" (SIERRA_SEGMENT_CODEC=zstd) to compress the"
+                            + " segments");
+        }
+        if (!cold.obstacle().isEmpty()) {
+            lines.add(cold.obstacle());
+        } else if (cold.usableBytes() < dataBytes) {
+            lines.add("archive.directory has only %,d bytes free".formatted(cold.usableBytes()));
+        }
+        return String.join("\n  ", lines);
+    }
+}

@@ -1,0 +1,132 @@
+package io.sierra.storage.backup.internal.restore;
+
+import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.internal.HeapPlan;
+import java.io.IOException;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Consumer;
+
+/**
+ * The threads of a restore. Workers change only files: the thread that submits a task also handles
+ * its result, so the state of the restore needs no locks.
+ */
+public final class RestoreWorkers implements AutoCloseable {
+    /** Enough to hide the latency of an object store. */
+    private static final int MAX_DOWNLOADS = 8;
+
+    /** The heap that allows one more thread of each kind. */
+    private static final long HEAP_BYTES_PER_THREAD = 64L << 20;
+
+    /** The indexes that are being built share this fraction of the heap. */
+    private static final int INDEX_HEAP_DIVISOR = 4;
+
+    private final long heapBytes = HeapPlan.CURRENT.heapBytes();
+    private final int downloadThreads = threadsUpTo(MAX_DOWNLOADS);
+    private final int indexThreads = threadsUpTo(Runtime.getRuntime().availableProcessors());
+    private final ExecutorService downloads = pool("sierra-restore-copy-", downloadThreads);
+    private final ExecutorService indexers = pool("sierra-restore-index-", indexThreads);
+    private final BlockingQueue<Completion> completions = new LinkedBlockingQueue<>();
+    private int unfinished;
+
+    @Published private volatile boolean isClosed;
+
+    interface Task<T> {
+        T run() throws IOException;
+    }
+
+    private interface Completion {
+        void handle() throws IOException;
+    }
+
+    private int threadsUpTo(int limit) {
+        return Math.clamp(heapBytes / HEAP_BYTES_PER_THREAD, 1, limit);
+    }
+
+    private static ExecutorService pool(String name, int threads) {
+        return Executors.newFixedThreadPool(
+                threads, Thread.ofPlatform().daemon().name(name, 0).factory());
+    }
+
+    /** Returns the heap that one index may take. */
+    long indexHeapBytes() {
+        return heapBytes / INDEX_HEAP_DIVISOR / indexThreads;
+    }
+
+    /** Submits a task that waits for files or for the network. */
+    <T> void download(Task<T> task, Consumer<T> onResult) {
+        submit(downloads, task, onResult);
+    }
+
+    /** Submits a task that needs a processor, and heap for an index. */
+    <T> void compute(Task<T> task, Consumer<T> onResult) {
+        submit(indexers, task, onResult);
+    }
+
+    private <T> void submit(Executor pool, Task<T> task, Consumer<T> onResult) {
+        unfinished++;
+        pool.execute(() -> completions.add(run(task, onResult)));
+    }
+
+    private <T> Completion run(Task<T> task, Consumer<T> onResult) {
+        try {
+            requireOpen();
+            T result = task.run();
+            return () -> onResult.accept(result);
+        } catch (IOException | RuntimeException | Error e) {
+            return () -> {
+                throw e;
+            };
+        }
+    }
+
+    boolean isIdle() {
+        return unfinished == 0;
+    }
+
+    /** Returns true if further downloads would only run ahead of the indexing. */
+    boolean isSaturated() {
+        return unfinished >= downloadThreads + indexThreads;
+    }
+
+    /** Waits for any task, and handles its result or throws its failure. */
+    void awaitOne() throws IOException {
+        try {
+            Completion completion = completions.take();
+            unfinished--;
+            completion.handle();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("the restore was interrupted", e);
+        }
+    }
+
+    void awaitAll() throws IOException {
+        while (!isIdle()) {
+            awaitOne();
+        }
+    }
+
+    boolean isClosed() {
+        return isClosed;
+    }
+
+    /** Ends the calling task if the restore has failed. */
+    void requireOpen() {
+        if (isClosed) {
+            throw new CancellationException();
+        }
+    }
+
+    /** Cancels all tasks, and waits until no worker changes files. */
+    @Override
+    public void close() {
+        isClosed = true;
+        downloads.close();
+        indexers.close();
+    }
+}

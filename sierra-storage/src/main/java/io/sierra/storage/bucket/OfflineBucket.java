@@ -1,0 +1,161 @@
+package io.sierra.storage.bucket;
+
+import io.sierra.protocol.id.OwnStreams;
+import io.sierra.protocol.internal.Internal;
+import io.sierra.storage.MetaFile;
+import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.index.WritePace;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.log.UnconfirmedEntry;
+import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Indexes, compresses and archives the sealed segments of a bucket that no store has opened yet.
+ * Different threads may work on different segments.
+ */
+@Internal
+public final class OfflineBucket implements AutoCloseable {
+    private static final BooleanSupplier NEVER_CANCELLED = () -> false;
+    private static final String NOT_THE_OWNER = "restore into an empty directory";
+
+    private final Device device;
+    private final MetaFile store;
+    private final int bucketId;
+    private final Reindex reindex;
+    private final BucketArchive archive;
+    private final StreamKey users;
+    private final Set<Integer> segmentsWithUsers = ConcurrentHashMap.newKeySet();
+
+    @Published private volatile boolean hasDeadlineRecords;
+
+    /** Opens a bucket whose first {@code segmentCount} segments may be in cold storage. */
+    public OfflineBucket(Device device, MetaFile store, int bucketId, int segmentCount)
+            throws IOException {
+        this.device = device;
+        this.store = store;
+        this.bucketId = bucketId;
+        this.users =
+                StreamKey.of(
+                        OwnStreams.USERS,
+                        store.partitioning().partitionOf(OwnStreams.USERS.defaultPartitionKey()));
+        this.reindex = startReindex();
+        this.archive = new BucketArchive(bucketId, reindex.files(), segmentCount);
+    }
+
+    private Reindex startReindex() throws IOException {
+        return new Reindex(
+                device,
+                store.storeId(),
+                bucketId,
+                store.partitioning().partitionsOf(bucketId),
+                this::observe);
+    }
+
+    private void observe(UnconfirmedEntry entry) {
+        if (entry.hasDeadlineRecord()) {
+            hasDeadlineRecords = true;
+        }
+        if (entry.lastVersionOf(users.high(), users.low()) >= 0) {
+            segmentsWithUsers.add(entry.segmentNumber());
+        }
+    }
+
+    /** Builds the index of a segment whose successor exists. */
+    public void index(int segmentNumber, long heapBytes) throws IOException {
+        reindex.build(segmentNumber, heapBytes);
+    }
+
+    /** Returns true if an indexed segment has user accounts, which keep the segment local. */
+    public boolean hasUsers(int segmentNumber) {
+        return segmentsWithUsers.contains(segmentNumber);
+    }
+
+    /** Returns true if any indexed segment has a deadline record. */
+    public boolean hasDeadlineRecords() {
+        return hasDeadlineRecords;
+    }
+
+    /** Returns true if {@link #index} has found that entries are lost. */
+    public boolean hasLosses() {
+        return !reindex.damages().isEmpty();
+    }
+
+    /**
+     * Indexes all sealed segments again, oldest first, so that each partition records its first
+     * loss.
+     *
+     * @return the reason for each partition that is offline
+     */
+    public Map<Integer, String> indexInOrder(int sealedCount) throws IOException {
+        DamageNotes notes = DamageNotes.read(device, bucketId, List.of());
+        notes.keepOnly(List.of());
+        notes.save();
+        try (Reindex ordered = startReindex()) {
+            for (int number = 0; number < sealedCount; number++) {
+                ordered.rebuild(number);
+            }
+            ordered.finish();
+            return ordered.damages();
+        }
+    }
+
+    /** Compresses a segment whose successor exists. Returns the failure, or an empty string. */
+    public String compress(int segmentNumber, BooleanSupplier isCancelled) {
+        // A compressor works on one segment at a time.
+        SegmentCompressor compressor = new SegmentCompressor(bucketId, reindex.files(), archive);
+        compressor.compress(segmentNumber, WritePace.PROMPT, isCancelled);
+        return compressor.statusOf(segmentNumber).problem();
+    }
+
+    public BucketArchive archive() {
+        return archive;
+    }
+
+    /** Renames a file over a segment's data file, and replaces any copy in cold storage. */
+    public void replace(SegmentId segment, String path) throws IOException {
+        try (BucketArchive.SegmentLock _ =
+                archive.lockSegment(segment.segmentNumber(), NEVER_CANCELLED)) {
+            ArchiveNotes.beforeReplacing(device, segment);
+            device.rename(path, segment.dataFile());
+            archive.afterErasing(segment, NEVER_CANCELLED);
+        }
+    }
+
+    /**
+     * Deletes a segment's files in cold storage. The caller then deletes the notes and the link.
+     *
+     * @param keepsLinked true to keep the file that the segment links to
+     * @throws IOException if another data directory owns the files
+     */
+    public static void deleteColdFiles(Device device, SegmentId segment, boolean keepsLinked)
+            throws IOException {
+        List<ArchivedFile> files = new ArrayList<>(ArchiveNotes.of(device, segment));
+        device.linkTarget(segment.dataFile()).map(ArchivedFile::new).ifPresent(files::add);
+        for (ArchivedFile file : files) {
+            file.requireOwner(device, NOT_THE_OWNER);
+            if (!keepsLinked || !file.isLinkedIn(device, segment)) {
+                file.delete(device);
+            }
+        }
+    }
+
+    /** Returns the directory in cold storage that holds a segment; empty for a local segment. */
+    public Optional<String> coldDirectoryOf(SegmentId segment) throws IOException {
+        return device.linkTarget(segment.dataFile())
+                .map(target -> new ArchivedFile(target).directoryPath());
+    }
+
+    @Override
+    public void close() {
+        reindex.close();
+    }
+}

@@ -1,0 +1,186 @@
+package io.sierra.storage;
+
+import static io.sierra.storage.DeletionFixture.KEPT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.storage.DeletionFixture.State;
+import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.backup.BackupListener;
+import io.sierra.storage.backup.BackupTarget;
+import io.sierra.storage.backup.EventBackup;
+import io.sierra.storage.backup.Restore;
+import io.sierra.storage.backup.internal.FollowOptions;
+import io.sierra.storage.backup.internal.LaterDeletions;
+import io.sierra.storage.backup.internal.delta.ContinuousBackup;
+import io.sierra.storage.backup.internal.restore.FallbackRestore;
+import io.sierra.storage.backup.internal.restore.RestoreSettings;
+import io.sierra.storage.backup.internal.targets.TargetLocation;
+import io.sierra.storage.bucket.internal.ArchiveTiming;
+import io.sierra.storage.internal.BulkWriteRule;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.MemoryDevice;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** A backup of several segments, and a later erasure of events in every segment. */
+final class RestoreFixture {
+    static final String COLD = "/cold";
+    static final String SECRET = "größe-客户-secret";
+
+    /** Free space that counts as short, but allows compression. */
+    static final long SHORT_BYTES =
+            BulkWriteRule.RESERVED_BYTES + (1 << 20) + 4 * StoreOptions.MIN_SEGMENT_BYTES;
+
+    private static final MetaFile STORE =
+            MetaFile.ofEvents(
+                    new UUID(0x7000, Long.MIN_VALUE), 1, 1, StoreOptions.MIN_SEGMENT_BYTES);
+
+    /** Where the target has the events. */
+    enum Layout {
+        SINGLE_BACKUP,
+        BASE,
+        DELTAS
+    }
+
+    private Instant now = Instant.parse("2027-01-05T09:00:00Z");
+    final FaultyObjectStore bucket = new FaultyObjectStore(() -> now);
+    private final TargetLocation location;
+    private final Instant recoveryPoint;
+    final State expected;
+
+    RestoreFixture(Layout layout, int segments, Path staging) throws IOException {
+        location = TargetLocation.ofBucket(bucket, staging);
+        try (DeletionFixture store = new DeletionFixture(new MemoryDevice())) {
+            if (layout == Layout.DELTAS) {
+                store.append(KEPT);
+                backUp(store, layout);
+            }
+            for (int i = 0; i < segments; i++) {
+                store.append("person");
+                var _ =
+                        store.store.append(
+                                DeletionFixture.KEY,
+                                List.of(
+                                        TestEventFactory.event("person", SECRET),
+                                        TestEventFactory.event(KEPT, "x".repeat(50_000))));
+                var _ =
+                        store.store.append(
+                                DeletionFixture.KEY,
+                                List.of(TestEventFactory.event(KEPT, "y".repeat(50_000))));
+            }
+            backUp(store, layout);
+            recoveryPoint = now.minusSeconds(1);
+            store.erase("person", 0, store.head("person"));
+            backUp(store, layout);
+        }
+        MemoryDevice undisturbed = new MemoryDevice();
+        restore(undisturbed, RestoreSettings.DEFAULT);
+        expected = ExpiryBackupRestoreTest.stateOf(undisturbed);
+        assertThat(expected.events()).filteredOn(StoredEvent::isErased).hasSize(2 * segments);
+    }
+
+    private void backUp(DeletionFixture store, Layout layout) throws IOException {
+        EventBackup.Source source =
+                new ExpiryBackupRestoreTest.ServerSource(store.store) {
+                    @Override
+                    public EventBackup.Cut cutAgain() {
+                        return new EventBackup.Cut(
+                                Set.of(), List.of(store.end()), /* isOfOneInstant= */ true);
+                    }
+                };
+        if (layout == Layout.SINGLE_BACKUP) {
+            try (BackupTarget target = location.openOrCreate(STORE.storeId())) {
+                EventBackup.make(
+                        STORE,
+                        List.of(store.end()),
+                        /* isOfOneInstant= */ true,
+                        source,
+                        target,
+                        BackupListener.NONE,
+                        () -> now);
+            }
+        } else {
+            FollowOptions options =
+                    new FollowOptions(
+                            Optional.empty(),
+                            OptionalLong.empty(),
+                            /* takesOver= */ false,
+                            /* skipsChecksums= */ false);
+            new ContinuousBackup(location, options, () -> now, _ -> {})
+                    .advance(STORE, STORE.storeId(), source, BackupListener.NONE);
+        }
+        now = now.plusSeconds(60);
+    }
+
+    static MemoryDevice coldStorage() throws IOException {
+        MemoryDevice cold = new MemoryDevice();
+        AtomicFile.write(cold, Archiver.MARKER, new byte[0]);
+        return cold;
+    }
+
+    /** Returns settings whose clock advances whenever the restore checks a grace period. */
+    static RestoreSettings withColdStorage(SegmentCodec codec, boolean isDrill) {
+        return new RestoreSettings(
+                codec,
+                COLD,
+                new ArchiveTiming(Duration.ofNanos(2), new AtomicLong()::incrementAndGet),
+                isDrill);
+    }
+
+    /** Restores the recovery point before the erasure, as the command does. */
+    Restore.Result restore(Device device, RestoreSettings settings) throws IOException {
+        try (BackupTarget target = location.open()) {
+            var request =
+                    new FallbackRestore.Request(
+                            target.ids().getFirst(),
+                            recoveryPoint,
+                            LaterDeletions.ERASURES,
+                            /* salvages= */ false,
+                            settings);
+            return Objects.requireNonNull(
+                    new FallbackRestore(target, request, device, BackupListener.NONE)
+                            .run()
+                            .restored());
+        }
+    }
+
+    void restoreThroughPublicApi(Device device) throws IOException {
+        try (BackupTarget target = location.open()) {
+            Restore.restore(
+                    target, target.contents().readable().getFirst(), device, BackupListener.NONE);
+        }
+    }
+
+    /** Returns the names of the files that the store links to. */
+    static List<String> linkedFiles(Device store) throws IOException {
+        List<String> names = new ArrayList<>();
+        for (int number = 0; store.exists(TestStore.dataFile(number)); number++) {
+            store.linkTarget(TestStore.dataFile(number))
+                    .ifPresent(link -> names.add(link.substring(link.lastIndexOf('/') + 1)));
+        }
+        return names;
+    }
+
+    static List<String> coldFiles(Device cold) throws IOException {
+        List<String> names = new ArrayList<>();
+        for (String directory : cold.list("")) {
+            if (!directory.equals(Archiver.MARKER)) {
+                cold.list(directory).stream()
+                        .filter(name -> name.endsWith(".evts"))
+                        .forEach(names::add);
+            }
+        }
+        return names;
+    }
+}

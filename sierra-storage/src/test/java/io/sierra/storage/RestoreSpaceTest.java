@@ -1,0 +1,117 @@
+package io.sierra.storage;
+
+import static io.sierra.storage.ExpiryBackupRestoreTest.stateOf;
+import static io.sierra.storage.RestoreFixture.COLD;
+import static io.sierra.storage.RestoreFixture.SECRET;
+import static io.sierra.storage.RestoreFixture.SHORT_BYTES;
+import static io.sierra.storage.RestoreFixture.coldFiles;
+import static io.sierra.storage.RestoreFixture.linkedFiles;
+import static io.sierra.storage.RestoreFixture.withColdStorage;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.sierra.storage.RestoreFixture.Layout;
+import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.backup.Restore;
+import io.sierra.storage.backup.internal.restore.RestoreSettings;
+import io.sierra.storage.internal.BulkWriteRule;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
+import io.sierra.storage.io.FaultyDevice;
+import io.sierra.storage.io.MemoryDevice;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Restores backups to disks that are too small for the plain segments. */
+final class RestoreSpaceTest {
+    private static final int SEGMENTS = 12;
+    private static final RestoreSettings ARCHIVING =
+            withColdStorage(SegmentCodec.NONE, /* isDrill= */ false);
+
+    @TempDir private Path staging;
+    private final MemoryDevice disk = new MemoryDevice();
+    private MemoryDevice cold;
+
+    @BeforeEach
+    void mount() throws IOException {
+        cold = RestoreFixture.coldStorage();
+        disk.mount(COLD, cold);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shortSpace_archivesSegmentsOnlyAfterTheLaterErasures(Layout layout) throws IOException {
+        RestoreFixture backup = new RestoreFixture(layout, SEGMENTS, staging);
+        disk.setUsableBytes(SHORT_BYTES);
+        FaultyDevice watched = new FaultyDevice(disk);
+        AtomicLong leastFree = new AtomicLong(SHORT_BYTES);
+        List<String> leaks = new CopyOnWriteArrayList<>();
+        watched.faults()
+                .runBefore(
+                        Operation.RENAME,
+                        Integer.MAX_VALUE,
+                        () -> {
+                            leastFree.accumulateAndGet(disk.usableBytes(), Math::min);
+                            leaks.addAll(DiskContentSearcher.in(cold.copy(), SECRET));
+                        });
+
+        Restore.Result result = backup.restore(watched, ARCHIVING);
+
+        assertThat(leaks).isEmpty();
+        assertThat(leastFree).hasValueGreaterThan(BulkWriteRule.RESERVED_BYTES);
+        assertThat(result.coldDirectory()).get().asString().startsWith(COLD + "/");
+        assertThat(linkedFiles(disk)).hasSize(SEGMENTS - 1).isEqualTo(coldFiles(cold));
+        assertThat(stateOf(disk)).isEqualTo(backup.expected);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void ampleSpace_compressesButDoesNotArchive(Layout layout) throws IOException {
+        RestoreFixture backup = new RestoreFixture(layout, SEGMENTS, staging);
+
+        backup.restore(disk, withColdStorage(SegmentCodec.ZSTD, /* isDrill= */ false));
+
+        for (int number = 0; number < SEGMENTS - 1; number++) {
+            try (DeviceFile file = disk.openForReading(TestStore.dataFile(number))) {
+                assertThat(file.compression()).isNotNull();
+            }
+        }
+        assertThat(MetaFile.read(disk).features()).contains(Features.COMPRESSED);
+        assertThat(cold.list("")).containsExactly(Archiver.MARKER);
+        assertThat(stateOf(disk)).isEqualTo(backup.expected);
+    }
+
+    @Test
+    void drill_neverWritesToColdStorage() throws IOException {
+        disk.setUsableBytes(SHORT_BYTES);
+
+        new RestoreFixture(Layout.BASE, SEGMENTS, staging)
+                .restore(disk, withColdStorage(SegmentCodec.NONE, /* isDrill= */ true));
+
+        assertThat(cold.list("")).containsExactly(Archiver.MARKER);
+        assertThat(disk.list("")).contains("drill", MetaFile.PATH);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void dataThatCannotFit_namesTheSizesAndTheSettings(Layout layout) throws IOException {
+        RestoreFixture backup = new RestoreFixture(layout, SEGMENTS, staging);
+        disk.setUsableBytes(512 << 10);
+
+        assertThatThrownBy(() -> backup.restore(disk, RestoreSettings.DEFAULT))
+                .hasMessageContainingAll(
+                        "not enough disk space",
+                        "only 524,288 are free",
+                        "segment.codec",
+                        "archive.directory");
+        assertThat(disk.exists(MetaFile.PATH)).isFalse();
+    }
+}
