@@ -146,7 +146,7 @@ final class RestoreInterruptionTest {
             watched.faults()
                     .runBefore(
                             operation,
-                            Integer.MAX_VALUE,
+                            10_000,
                             () -> assertThat(disk.exists(MetaFile.PATH)).isFalse());
         }
 

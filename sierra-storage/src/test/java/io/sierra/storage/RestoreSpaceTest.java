@@ -57,7 +57,7 @@ final class RestoreSpaceTest {
         watched.faults()
                 .runBefore(
                         Operation.RENAME,
-                        Integer.MAX_VALUE,
+                        10_000,
                         () -> {
                             leastFree.accumulateAndGet(disk.usableBytes(), Math::min);
                             leaks.addAll(DiskContentSearcher.in(cold.copy(), SECRET));
