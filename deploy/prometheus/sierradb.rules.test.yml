@@ -464,6 +464,22 @@ tests:
           - {labels: '{alertname="SierraDBMergesLag"}', value: 1}
           - {labels: '{alertname="SierraDBSlowSyncs"}', value: 1}
 
+  - name: a copy starts late, and then fills the disk
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_cluster_copy_blocked{job="shop", instance="a", reason="no_progress"}', values: "1x2 0x37"}
+      - {series: 'sierradb_cluster_copy_blocked{job="shop", instance="a", reason="disk_full"}', values: "0x9 1x19 0x10"}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: SierraDBCopyBlocked, exp_alerts: []}
+      - eval_time: 16m
+        alertname: SierraDBCopyBlocked
+        exp_alerts:
+          - exp_labels: {severity: warning, job: shop, instance: a, reason: disk_full}
+            exp_annotations:
+              summary: "a cannot finish copying its partitions: disk_full"
+              description: "Run `sierradb cluster status` for the cause and the remedy. The copy resumes automatically."
+      - {eval_time: 31m, alertname: SierraDBCopyBlocked, exp_alerts: []}
+
   - name: clients overload a node, and workers fail
     interval: 1m
     input_series:

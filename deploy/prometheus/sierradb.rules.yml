@@ -99,6 +99,14 @@ groups:
           summary: "{{ $value }} partitions are under-replicated"
           description: "Run `sierradb cluster status` to list them."
 
+      - alert: SierraDBCopyBlocked
+        expr: sierradb_cluster_copy_blocked == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot finish copying its partitions: {{ $labels.reason }}"
+          description: "Run `sierradb cluster status` for the cause and the remedy. The copy resumes automatically."
+
       - alert: SierraDBLag
         expr: min_over_time(sierradb_cluster_lag_entries[10m]) > 10000
         labels: {severity: warning}

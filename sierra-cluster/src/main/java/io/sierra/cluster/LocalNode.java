@@ -45,6 +45,7 @@ import io.sierra.storage.deadline.internal.DeadlineService;
 import io.sierra.storage.index.IndexStatus;
 import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.internal.CompressionStatus;
+import io.sierra.storage.internal.CopyMeter;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MappingCache;
@@ -261,6 +262,12 @@ public final class LocalNode implements Node {
                         status.pendingSegments(),
                         reason)
                 : status;
+    }
+
+    @Internal
+    @Override
+    public CopyMeter.Reading copyReading() {
+        return store.bulkWrites().copies().read();
     }
 
     /** Starts the background scrub, which looks for corruption. Call at most once. */

@@ -20,6 +20,7 @@ import io.sierra.storage.concurrent.DurationCounts;
 import io.sierra.storage.deadline.internal.DeadlineService;
 import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.internal.CompressionStatus;
+import io.sierra.storage.internal.CopyMeter;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
@@ -190,6 +191,12 @@ public interface Node extends AutoCloseable {
     @Internal
     default CompressionStatus compressionStatus() {
         return CompressionStatus.NONE;
+    }
+
+    /** Returns how fast this node receives history from other nodes, and why it pauses. */
+    @Internal
+    default CopyMeter.Reading copyReading() {
+        return CopyMeter.Reading.IDLE;
     }
 
     /** Returns the delay between a tombstone and the start of compaction on this node. */

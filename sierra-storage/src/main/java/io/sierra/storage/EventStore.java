@@ -25,6 +25,7 @@ import io.sierra.storage.bucket.internal.EventClock;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.WritePace;
+import io.sierra.storage.internal.BulkWriteGate;
 import io.sierra.storage.internal.CompressionStatus;
 import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.internal.ReadCacheBudget;
@@ -109,6 +110,7 @@ public final class EventStore implements AutoCloseable {
     private final StoreReader reader;
     private final EmbeddedWritePath writers;
     private final StoreCompression compression;
+    private final BulkWriteGate bulkWrites;
 
     private final Object closing = new Object();
 
@@ -159,7 +161,10 @@ public final class EventStore implements AutoCloseable {
         if (isCompressed) {
             SegmentCodec.ZSTD.requireAvailable();
         }
-        this.compression = new StoreCompression(buckets, background);
+        this.bulkWrites =
+                new BulkWriteGate(device, options.segmentSizeBytes(), this::segmentCount, clock);
+        this.compression = new StoreCompression(buckets, background, bulkWrites);
+        bulkWrites.add(compression);
         this.mappings = new MappingCache(device, options.maxMappings());
         this.background = background;
         this.writers = new EmbeddedWritePath(partitioning, buckets, background, clock);
@@ -381,7 +386,8 @@ public final class EventStore implements AutoCloseable {
                                     random,
                                     quorum,
                                     new DamageForwarder(),
-                                    tombstones)));
+                                    tombstones,
+                                    bulkWrites)));
         }
         background.runAll(recoveries);
         addRecovered(recoveries);
@@ -911,6 +917,22 @@ public final class EventStore implements AutoCloseable {
     @Internal
     public void compressBeforeArchiving(SegmentId segment, BooleanSupplier isCancelled) {
         compression.compressNow(segment, isCancelled);
+    }
+
+    /** Returns the gate that keeps copies and compactions from filling the disk. */
+    @Internal
+    public BulkWriteGate bulkWrites() {
+        return bulkWrites;
+    }
+
+    private long segmentCount() {
+        long segments = 0;
+        for (Bucket bucket : buckets) {
+            if (bucket.state() instanceof Bucket.Open(BucketStore open)) {
+                segments += open.segments();
+            }
+        }
+        return segments;
     }
 
     /** Returns the budget from which a server's deadlines take their heap. */

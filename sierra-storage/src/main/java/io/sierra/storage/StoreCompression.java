@@ -6,6 +6,7 @@ import io.sierra.storage.bucket.SegmentCompressor;
 import io.sierra.storage.concurrent.LowPriority;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.WritePace;
+import io.sierra.storage.internal.BulkWriteGate;
 import io.sierra.storage.internal.CompressionStatus;
 import io.sierra.storage.internal.PeriodicTask;
 import io.sierra.storage.segment.SegmentId;
@@ -21,10 +22,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Chooses the segments to compress, oldest first, and runs their {@link SegmentCompressor} on one
  * background thread. A bucket's newest sealed segment stays plain, because subscribers and replicas
- * are likely to read that segment. Thread-safe.
+ * are likely to read that segment, unless disk space is short. Thread-safe.
  */
-final class StoreCompression {
+final class StoreCompression implements BulkWriteGate.Reclaimer {
     private static final Logger LOG = LoggerFactory.getLogger(StoreCompression.class);
+
+    private static final long NOT_EXHAUSTED = -1;
 
     /** Decides whether the store may contain compressed files. */
     interface Gate {
@@ -36,6 +39,7 @@ final class StoreCompression {
 
     private final List<Bucket> buckets;
     private final BackgroundExecutors background;
+    private final BulkWriteGate bulkWrites;
     private final PeriodicTask task =
             new PeriodicTask("sierra-compress", Duration.ofSeconds(1), this::runStep, () -> {});
     private final AtomicBoolean isStarted = new AtomicBoolean();
@@ -48,7 +52,12 @@ final class StoreCompression {
 
     @Published private volatile CompressionStatus status = CompressionStatus.NONE;
 
-    StoreCompression(List<Bucket> buckets, BackgroundExecutors background) {
+    /** The number of segments when space was short, and nothing was left to compress. */
+    @Published private volatile long exhaustedAtSegments = NOT_EXHAUSTED;
+
+    StoreCompression(
+            List<Bucket> buckets, BackgroundExecutors background, BulkWriteGate bulkWrites) {
+        this.bulkWrites = bulkWrites;
         this.buckets = buckets;
         this.background = background;
     }
@@ -69,6 +78,25 @@ final class StoreCompression {
         return status;
     }
 
+    @Override
+    public boolean canFreeSpace() {
+        return gate != null && exhaustedAtSegments != bulkWrites.segments();
+    }
+
+    @Override
+    public void wake() {
+        if (canFreeSpace()) {
+            task.wake();
+        }
+    }
+
+    /** Pauses protect the latency of appends, but must not let a copy outrun the compressor. */
+    private WritePace pace() {
+        boolean isBehindCopy =
+                status.pendingSegments() > 1 && bulkWrites.copies().read().isActive();
+        return isBehindCopy || bulkWrites.isShort() ? WritePace.PROMPT : WritePace.STEADY;
+    }
+
     private boolean runStep() {
         if (!hasLowPriority) {
             hasLowPriority = true;
@@ -77,8 +105,9 @@ final class StoreCompression {
         String before = status.problem();
         boolean hasMore = false;
         try {
-            hasMore = compressNext(WritePace.STEADY);
+            hasMore = compressNext(pace());
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
+            exhaustedAtSegments = bulkWrites.segments();
             status =
                     status.and(new CompressionStatus(0, 0, 0, 0, "cannot compress segments: " + e));
         }
@@ -92,6 +121,9 @@ final class StoreCompression {
     boolean compressNext(WritePace pace) throws IOException {
         CompressionStatus total = CompressionStatus.NONE;
         DueSegment oldest = null;
+        long segments = bulkWrites.segments();
+        boolean isShort = bulkWrites.isShort();
+        boolean awaitsIndex = false;
         for (Bucket bucket : buckets) {
             if (!(bucket.state() instanceof Bucket.Open(BucketStore store))) {
                 continue;
@@ -99,9 +131,10 @@ final class StoreCompression {
             int sealed = store.status().segments() - 1;
             int indexed = store.indexedSegments();
             boolean isIdle = store.failure() == null && bucket.removal() == null;
+            awaitsIndex |= isIdle && indexed < sealed;
             for (int number = 0; number < sealed && !task.isStopped(); number++) {
                 CompressionStatus segment = store.compressor().statusOf(number);
-                boolean isWanted = gate != null && number < sealed - 1;
+                boolean isWanted = gate != null && (isShort || number < sealed - 1);
                 if (isWanted || segment.compressedSegments() > 0) {
                     total = total.and(segment);
                 }
@@ -115,7 +148,12 @@ final class StoreCompression {
             }
         }
         status = total;
-        return oldest != null && compress(oldest, pace, () -> false);
+        if (oldest != null && compress(oldest, pace, () -> false)) {
+            return true;
+        }
+        boolean isExhausted = isShort && !awaitsIndex;
+        exhaustedAtSegments = isExhausted ? segments : NOT_EXHAUSTED;
+        return false;
     }
 
     /** Compresses an indexed segment if compression is on, even the newest sealed segment. */
@@ -124,7 +162,7 @@ final class StoreCompression {
         DueSegment due =
                 new DueSegment(bucket, bucket.store().compressor(), segment.segmentNumber());
         try {
-            var _ = compress(due, WritePace.STEADY, isCancelled);
+            var _ = compress(due, pace(), isCancelled);
         } catch (IOException e) { // must not keep the archiver from freeing a full disk
             LOG.warn("cannot compress {}: {}", segment.dataFile(), e.toString());
         }
@@ -136,6 +174,7 @@ final class StoreCompression {
         if (current == null || task.isStopped() || !current.open()) {
             return false;
         }
+        exhaustedAtSegments = NOT_EXHAUSTED;
         due.compressor.compress(
                 due.number,
                 pace,

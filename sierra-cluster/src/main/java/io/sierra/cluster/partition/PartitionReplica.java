@@ -741,7 +741,8 @@ public final class PartitionReplica {
         }
         divergence.onLeaderMatched();
         long settled = state.settledIndex();
-        long match = store(previous.index(), append.entries()); // may be before the log's end (A5)
+        List<ReplicaLog.Entry> entries = HistoryAdmission.admitted(append, self, log);
+        long match = store(previous.index(), entries); // may be before the log's end (A5)
         if (match == DurableState.BROKEN_CHAIN) {
             return;
         }

@@ -144,6 +144,16 @@ public interface ReplicaLog {
      */
     int write(long index, List<Entry> entries);
 
+    /**
+     * Returns false if committed entries that arrive in bulk must wait for disk space (rule S5).
+     *
+     * @param isUrgent whether a quorum may come to depend on the entries
+     */
+    @Internal
+    default boolean admitsHistory(List<Entry> entries, boolean isUrgent) {
+        return true;
+    }
+
     /** Returns true if there is disk space for the START entry of a new term. */
     default boolean hasRoomToLead() {
         return true;

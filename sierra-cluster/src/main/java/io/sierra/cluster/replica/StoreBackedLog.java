@@ -388,6 +388,17 @@ final class StoreBackedLog implements ReplicaLog {
     }
 
     @Override
+    public boolean admitsHistory(List<Entry> entries, boolean isUrgent) {
+        long indexes = 0;
+        long lengthBytes = 0;
+        for (Entry entry : entries) {
+            indexes += entry.span();
+            lengthBytes += entry.lengthBytes();
+        }
+        return store.bulkWrites().admitCopy(indexes, lengthBytes, isUrgent);
+    }
+
+    @Override
     public boolean hasRoomToLead() {
         return logs.hasRoomToLead();
     }

@@ -7,9 +7,11 @@ import io.sierra.cluster.ClusterStatus.Partition;
 import io.sierra.cluster.internal.Quorum;
 import io.sierra.server.info.ClusterHealth;
 import io.sierra.server.info.internal.ClusterNodes;
+import io.sierra.server.info.internal.CopyStatus;
 import io.sierra.server.info.internal.QuorumReport;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 
@@ -58,6 +60,18 @@ final class ClusterMetrics {
                         + " copied yet.",
                 lagOf(cluster));
         conflicts(out, cluster);
+    }
+
+    static void addCopy(MetricFamilyBuilder out, Optional<CopyStatus> copy) {
+        String state = copy.map(CopyStatus::state).orElse("");
+        Map<String, Integer> blocked = new TreeMap<>();
+        CopyStatus.BLOCKED_STATES.forEach(
+                reason -> blocked.put(reason, reason.equals(state) ? 1 : 0));
+        out.gauges(
+                "cluster_copy_blocked",
+                "1 if this node cannot copy its partitions for the given reason, otherwise 0.",
+                "reason",
+                blocked);
     }
 
     /** Adds the conflict metrics. Conflicts occur only if a disk was restored from an old copy. */

@@ -12,6 +12,7 @@ import io.sierra.cluster.Node;
 import io.sierra.server.connection.FrontEndStatus;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.info.EventCounter;
+import io.sierra.server.info.internal.CopyStatus;
 import io.sierra.server.streams.GroupStatus;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -80,6 +81,7 @@ final class MetricsEndpoint {
         ClusterStatus cluster = node.clusterStatus();
         if (cluster != null) {
             ClusterMetrics.addTo(families, cluster, node.availability().quorums());
+            ClusterMetrics.addCopy(families, CopyStatus.of(node, cluster));
         }
         return families.snapshots();
     }

@@ -8,6 +8,7 @@ import io.sierra.cluster.Node;
 import io.sierra.cluster.internal.Availability;
 import io.sierra.cluster.internal.DuplicateProcess;
 import io.sierra.cluster.membership.internal.TopologyAdmin;
+import io.sierra.server.info.internal.CopyStatus;
 import io.sierra.server.info.internal.QuorumReport;
 import io.sierra.server.info.internal.ZoneTolerance;
 import java.util.ArrayList;
@@ -111,6 +112,7 @@ public final class ClusterInfo {
         Map<Integer, String> zones = topology == null ? Map.of() : topology.zones();
         out.field(ZoneTolerance.FIELD, ZoneTolerance.of(status, zones, health.nodesUp()));
         warnings(out, duplicates);
+        CopyStatus.of(node, status).ifPresent(copy -> copy.writeFields(out::field));
         health.wrongClocks().forEach((node, millis) -> out.field(WRONG_CLOCK + node, millis));
         status.conflicts()
                 .forEach(

@@ -1,6 +1,7 @@
 package io.sierra.storage.archive;
 
 import io.sierra.protocol.id.OwnStreams;
+import io.sierra.protocol.internal.FractionalTime;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.archive.internal.RestoreDrillGuard;
 import io.sierra.storage.backup.SegmentCopier;
@@ -14,6 +15,7 @@ import io.sierra.storage.internal.PeriodicTask;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.read.SegmentTimes;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
@@ -54,6 +56,9 @@ public final class Archiver implements AutoCloseable {
 
     private static final Duration PASS_INTERVAL = Duration.ofSeconds(10);
 
+    /** Limits how often bulk writers can start a pass, because each pass accesses cold storage. */
+    private static final Duration MIN_PASS_INTERVAL = Duration.ofMillis(100);
+
     private final EventStore store;
     private final Device device;
     private final ArchiveOptions options;
@@ -64,7 +69,9 @@ public final class Archiver implements AutoCloseable {
     private final StallDetector stalls;
 
     private final PeriodicTask task =
-            new PeriodicTask("sierra-archive", PASS_INTERVAL, this::moveWhatIsDue);
+            new PeriodicTask("sierra-archive", PASS_INTERVAL, this::runStep);
+
+    private final ArchiveReclaimer reclaimer;
 
     /** Caches segment ends, which are read from the next segment, possibly in cold storage. */
     private final Map<SegmentId, SegmentEnd> ends = new HashMap<>();
@@ -85,11 +92,19 @@ public final class Archiver implements AutoCloseable {
 
     @Published private volatile ArchiveStatus status;
 
-    /** When a segment was sealed, and the file offset after its last frame. */
-    private record SegmentEnd(long millis, long fileOffset) {}
+    /** True if the last pass failed before it had moved its segments. */
+    @Published private volatile boolean cannotMove;
 
-    private record DueSegment(
-            BucketStore bucket, SegmentId segment, SegmentEnd end, long lengthBytes) {}
+    /** When a segment was created and sealed, and the file offset after its last frame. */
+    private record SegmentEnd(long createdMillis, long millis, long fileOffset) {}
+
+    /** A segment that may move, and the time from which its age counts. */
+    private record Candidate(
+            BucketStore bucket, SegmentId segment, SegmentEnd end, long agedFromMillis) {
+        boolean isPending() {
+            return bucket.archive().isPending(segment.segmentNumber());
+        }
+    }
 
     private interface ArchiveCall {
         void run() throws IOException;
@@ -130,6 +145,15 @@ public final class Archiver implements AutoCloseable {
         this.status =
                 new ArchiveStatus(
                         Objects.requireNonNullElse(options.directory(), ""), 0, 0, 0, 0, 0, "");
+        this.reclaimer =
+                new ArchiveReclaimer(
+                        store.bulkWrites(),
+                        this::openBuckets,
+                        () -> !cannotMove && !isStalled(),
+                        task::wake);
+        if (options.directory() != null) {
+            store.bulkWrites().add(reclaimer);
+        }
     }
 
     /** Starts the background thread. Call at most once. */
@@ -139,15 +163,21 @@ public final class Archiver implements AutoCloseable {
 
     /** Returns the last pass's status, or a failure if cold storage hangs. Never blocks. */
     public ArchiveStatus status() {
-        boolean isStalled =
-                stalls.isStalled()
-                        || openBuckets().stream()
-                                .anyMatch(bucket -> bucket.archive().stalls().isStalled());
-        return isStalled
+        return isStalled()
                 ? status.with(
                         "cold storage has not responded for at least %d seconds: check its mount"
                                 .formatted(StallDetector.TIMEOUT.toSeconds()))
                 : status;
+    }
+
+    private boolean isStalled() {
+        return stalls.isStalled()
+                || openBuckets().stream().anyMatch(bucket -> bucket.archive().stalls().isStalled());
+    }
+
+    private void runStep() {
+        moveWhatIsDue();
+        var _ = task.sleep(MIN_PASS_INTERVAL);
     }
 
     /**
@@ -165,7 +195,7 @@ public final class Archiver implements AutoCloseable {
         String before = status.problem();
         String problem;
         try {
-            moveAll(openBuckets());
+            moveAndCheck(openBuckets());
             problem =
                     corruptions.isEmpty()
                             ? ""
@@ -195,6 +225,21 @@ public final class Archiver implements AutoCloseable {
                 .toList();
     }
 
+    private void moveAndCheck(List<BucketStore> buckets) throws IOException {
+        try {
+            moveAll(buckets);
+            cannotMove = false;
+        } catch (IOException | RuntimeException e) {
+            cannotMove = true;
+            throw e;
+        }
+        // Check last, so that a store that fails these checks still frees its disk space.
+        for (BucketStore bucket : buckets) {
+            watch(bucket.archive()::requireOwner);
+        }
+        probeNext(buckets);
+    }
+
     private void moveAll(List<BucketStore> buckets) throws IOException {
         boolean isEnabled = options.directory() != null;
         for (BucketStore bucket : buckets) {
@@ -204,31 +249,54 @@ public final class Archiver implements AutoCloseable {
         if (isEnabled) {
             watch(() -> requireArchive(buckets));
         }
-        List<DueSegment> due = new ArrayList<>();
+        if (reclaimer.hasPendingPastGrace()) {
+            reclaimer.onPassNeeded();
+        }
         for (BucketStore bucket : buckets) {
             bucket.archive().settle(task::isStopped);
-            if (isEnabled) {
-                addDue(bucket, due);
-            }
         }
         if (archivedSegments(buckets) != status.archivedSegments()) {
             updateCounts(buckets);
         }
-        due.sort(Comparator.comparingLong(segment -> segment.end.millis));
+        List<Candidate> due = isEnabled ? findDue(buckets) : List.of();
         status = status.withDue(due.size());
         moveSome(due);
-        // Check last, so that a store that fails these checks still frees its disk space.
+    }
+
+    /** Returns the segments that are old enough, and as many more as a short disk must give up. */
+    private List<Candidate> findDue(List<BucketStore> buckets) throws IOException {
+        long segments = store.bulkWrites().segments();
+        boolean awaitsIndex = false;
+        List<Candidate> candidates = new ArrayList<>();
         for (BucketStore bucket : buckets) {
-            watch(bucket.archive()::requireOwner);
+            awaitsIndex |=
+                    bucket.failure() == null && bucket.finishedSegments() < bucket.segments() - 1;
+            addCandidates(bucket, candidates);
         }
-        probeNext(buckets);
+        candidates.sort(Comparator.comparingLong(Candidate::agedFromMillis));
+        long latestMillis = clock.millis() - options.after().toMillis();
+        long wantedBytes = store.bulkWrites().bytesToArchive();
+        long dueBytes = 0;
+        List<Candidate> due = new ArrayList<>();
+        for (Candidate next : candidates) {
+            if (next.agedFromMillis <= latestMillis || dueBytes < wantedBytes || next.isPending()) {
+                due.add(next);
+                dueBytes += lengthOf(next.segment);
+            }
+        }
+        if (wantedBytes > 0 && !awaitsIndex && due.stream().allMatch(Candidate::isPending)) {
+            reclaimer.onExhausted(segments);
+        } else {
+            reclaimer.onPassNeeded();
+        }
+        return due;
     }
 
     /** Moves segments for at most {@link #PASS_INTERVAL}, so a backlog cannot delay linking. */
-    private void moveSome(List<DueSegment> due) throws IOException {
+    private void moveSome(List<Candidate> due) throws IOException {
         long startNanos = timing.nowNanos();
-        for (DueSegment next : due) {
-            if (next.bucket.archive().isPending(next.segment.segmentNumber())) {
+        for (Candidate next : due) {
+            if (next.isPending()) {
                 continue;
             }
             move(next);
@@ -320,15 +388,12 @@ public final class Archiver implements AutoCloseable {
         }
     }
 
-    private void addDue(BucketStore bucket, List<DueSegment> due) throws IOException {
+    private void addCandidates(BucketStore bucket, List<Candidate> candidates) throws IOException {
         Set<Integer> withUsers =
                 bucket.segmentsOf(
                         OwnStreams.USERS,
                         store.partitioning().partitionOf(OwnStreams.USERS.defaultPartitionKey()));
-        long latestMillis =
-                Math.min(
-                        clock.millis() - options.after().toMillis(),
-                        bucket.oldestTombstoneMillis() - 1);
+        long tombstoneMillis = bucket.oldestTombstoneMillis();
         int finished = bucket.finishedSegments();
         for (int number = 0; number < finished; number++) {
             SegmentId segment = bucket.archive().segment(number);
@@ -341,12 +406,40 @@ public final class Archiver implements AutoCloseable {
             }
             try {
                 SegmentEnd end = endOf(segment);
-                if (end.millis <= latestMillis) {
-                    due.add(new DueSegment(bucket, segment, end, lengthOf(segment)));
+                if (end.millis < tombstoneMillis) {
+                    candidates.add(
+                            new Candidate(
+                                    bucket, segment, end, agedFromMillis(bucket, number, end)));
                 }
             } catch (CorruptSegmentException | NoSuchFileException e) {
                 corruptions.put(segment, String.valueOf(e.getMessage()));
             }
+        }
+    }
+
+    /**
+     * A segment ages from the time when it was sealed. If a server accepted its newest event before
+     * the segment existed, the segment holds copied or restored history, and ages from that event.
+     * A timestamp that a client has chosen proves nothing.
+     */
+    private static long agedFromMillis(BucketStore bucket, int segmentNumber, SegmentEnd end) {
+        return bucket.reader()
+                .times()
+                .of(segmentNumber)
+                .filter(times -> times.firstNanos() <= times.lastNanos())
+                .map(SegmentTimes.Range::lastNanos)
+                .filter(FractionalTime::isAssigned)
+                .map(TimeUnit.NANOSECONDS::toMillis)
+                .filter(millis -> millis < end.createdMillis)
+                .orElse(end.millis);
+    }
+
+    private long createdMillisOf(SegmentId segment) throws IOException {
+        try (DeviceFile file = device.openForReading(segment.dataFile())) {
+            return TimeUnit.NANOSECONDS.toMillis(
+                    SegmentHeader.read(file, segment).createdAtNanos());
+        } catch (CorruptSegmentException | NoSuchFileException _) {
+            return Long.MIN_VALUE; // reported when the segment is due
         }
     }
 
@@ -358,6 +451,7 @@ public final class Archiver implements AutoCloseable {
                 SegmentHeader next = SegmentHeader.read(file, segment.next());
                 end =
                         new SegmentEnd(
+                                createdMillisOf(segment),
                                 TimeUnit.NANOSECONDS.toMillis(next.createdAtNanos()),
                                 next.previousDataEnd());
             } finally {
@@ -368,7 +462,8 @@ public final class Archiver implements AutoCloseable {
         return end;
     }
 
-    private void move(DueSegment due) throws IOException {
+    private void move(Candidate due) throws IOException {
+        long localBytes = lengthOf(due.segment);
         store.compressBeforeArchiving(due.segment, task::isStopped);
         if (task.isStopped()) {
             return;
@@ -398,7 +493,7 @@ public final class Archiver implements AutoCloseable {
         }
         due.bucket.archive().move(due.segment.segmentNumber(), task::isStopped);
         if (due.bucket.archive().has(due.segment.segmentNumber())) {
-            status = status.afterMove(due.lengthBytes, lengthBytes);
+            status = status.afterMove(localBytes, lengthBytes);
         }
     }
 
@@ -432,6 +527,7 @@ public final class Archiver implements AutoCloseable {
     /** Aborts the move in progress and stops the thread. Call before closing the store. */
     @Override
     public void close() {
+        store.bulkWrites().remove(reclaimer);
         if (!task.stop()) {
             LOG.warn(
                     "cold storage is not responding; moving segments will resume at the next"

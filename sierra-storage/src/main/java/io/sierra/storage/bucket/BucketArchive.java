@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.bucket.internal.ArchiveTiming;
 import io.sierra.storage.bucket.internal.StallDetector;
 import io.sierra.storage.concurrent.Published;
@@ -139,6 +140,24 @@ public final class BucketArchive {
     /** Returns true if the segment has a verified copy that is still in its grace period. */
     public boolean isPending(int segmentNumber) {
         return pending.containsKey(segmentNumber);
+    }
+
+    /** Returns true if any copy has yet to replace its local file. */
+    @Internal
+    public boolean hasPending() {
+        return !pending.isEmpty();
+    }
+
+    /** Returns true if {@link #settle} would replace a local file now. */
+    @Internal
+    public boolean hasPendingPastGrace() {
+        return pending.keySet().stream().anyMatch(number -> !isInGracePeriod(number));
+    }
+
+    /** Returns the size of a segment in cold storage, or 0 if the segment is local. */
+    long lengthBytesOf(int segmentNumber) {
+        ArchivedFile file = archived.get(segmentNumber);
+        return file == null ? 0 : file.lengthBytes();
     }
 
     public SegmentId segment(int segmentNumber) {

@@ -6,6 +6,7 @@ import io.sierra.storage.bucket.internal.BucketSwap;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.IndexRecovery;
 import io.sierra.storage.index.OpenIndex;
+import io.sierra.storage.internal.BulkWriteGate;
 import io.sierra.storage.internal.TombstoneBudget;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -92,10 +93,15 @@ public final class BucketRecovery {
                 random,
                 quorum,
                 damageListener,
-                TombstoneBudget.ofHeap(partitioning.bucketCount()));
+                TombstoneBudget.ofHeap(partitioning.bucketCount()),
+                new BulkWriteGate(
+                        files.device(),
+                        files.segmentSizeBytes(),
+                        /* segments= */ () -> 0,
+                        files.clock()));
     }
 
-    /** Also takes the budget that the store's buckets share. */
+    /** Also takes the budget and the gate that the store's buckets share. */
     @Internal
     public static Bucket recover(
             int bucketId,
@@ -106,7 +112,8 @@ public final class BucketRecovery {
             RandomGenerator random,
             Quorum quorum,
             DamageListener damageListener,
-            TombstoneBudget tombstones)
+            TombstoneBudget tombstones,
+            BulkWriteGate bulkWrites)
             throws IOException {
         BucketRecovery recovery =
                 new BucketRecovery(
@@ -116,7 +123,7 @@ public final class BucketRecovery {
         try {
             swap.complete();
             swap.cleanUp();
-            recovered = recovery.recover(indexOptions, tombstones);
+            recovered = recovery.recover(indexOptions, tombstones, bulkWrites);
         } catch (RuntimeException e) {
             return new Bucket(bucketId, recovery.logs, recovery.notes, e, indexOptions);
         }
@@ -128,7 +135,8 @@ public final class BucketRecovery {
         }
     }
 
-    RecoveredBucket recover(IndexOptions indexOptions, TombstoneBudget tombstones)
+    RecoveredBucket recover(
+            IndexOptions indexOptions, TombstoneBudget tombstones, BulkWriteGate bulkWrites)
             throws IOException {
         SpareSegment.deleteStale(files.device(), bucketId);
         int last = lastSegment.find();
@@ -176,6 +184,7 @@ public final class BucketRecovery {
                     random,
                     quorum,
                     tombstones,
+                    bulkWrites,
                     findings);
         } catch (IOException | RuntimeException e) {
             indexes.close();

@@ -491,6 +491,17 @@ final class BucketWriter implements AutoCloseable {
         return rollOver(/* neededBytes= */ 0, truncate, DiskReserve.DELETION) == null;
     }
 
+    /** See {@link SpareSegment#release}. */
+    void releaseSpare() {
+        spare.release();
+    }
+
+    /** Returns true if {@link #rollAndTruncate} would free more than the next segment takes. */
+    boolean hasMuchUnusedSpace() {
+        long lengthBytes = 2 * SegmentAllocator.AHEAD_BYTES;
+        return segmentWriter.fits(lengthBytes) && segmentWriter.isAllocated(lengthBytes);
+    }
+
     private Failure backPressure(Cause cause) {
         lastBackPressureCause = cause;
         return new Failure.MailboxFull(bucketId);

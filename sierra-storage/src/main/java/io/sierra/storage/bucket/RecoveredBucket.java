@@ -7,6 +7,7 @@ import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.IndexRecovery;
 import io.sierra.storage.index.OpenIndex;
 import io.sierra.storage.internal.BackPressureCounts;
+import io.sierra.storage.internal.BulkWriteGate;
 import io.sierra.storage.internal.TombstoneBudget;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -38,6 +39,7 @@ final class RecoveredBucket implements AutoCloseable {
     private final RandomGenerator random;
     private final Quorum quorum;
     private final TombstoneBudget tombstones;
+    private final BulkWriteGate bulkWrites;
     private final List<String> findings;
     private final Set<Integer> reported = new HashSet<>();
 
@@ -66,6 +68,7 @@ final class RecoveredBucket implements AutoCloseable {
             RandomGenerator random,
             Quorum quorum,
             TombstoneBudget tombstones,
+            BulkWriteGate bulkWrites,
             List<String> findings) {
         this.bucketId = bucketId;
         this.partitioning = partitioning;
@@ -76,6 +79,7 @@ final class RecoveredBucket implements AutoCloseable {
         this.random = random;
         this.quorum = quorum;
         this.tombstones = tombstones;
+        this.bulkWrites = bulkWrites;
         this.findings = new ArrayList<>(findings);
         reportOfflinePartitions();
     }
@@ -104,7 +108,7 @@ final class RecoveredBucket implements AutoCloseable {
                                 random,
                                 known,
                                 damageListener)
-                        .recover(options, tombstones);
+                        .recover(options, tombstones, bulkWrites);
         committed.clear(); // from now on, only replication commits entries
         return again;
     }
@@ -169,6 +173,7 @@ final class RecoveredBucket implements AutoCloseable {
                 quorum,
                 backPressure,
                 tombstones,
+                bulkWrites,
                 deadlines);
     }
 

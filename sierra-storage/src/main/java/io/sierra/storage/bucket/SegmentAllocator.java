@@ -1,6 +1,7 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.internal.BulkWriteRule;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MappingCache;
@@ -29,7 +30,7 @@ final class SegmentAllocator implements AutoCloseable {
     private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(STEP_BYTES);
 
     /** How far the zeros are kept ahead of the writer. */
-    private static final long AHEAD_BYTES = 8L * STEP_BYTES;
+    static final long AHEAD_BYTES = 8L * STEP_BYTES;
 
     /**
      * Allocated space that appends leave for a few hundred votes (promises and first entries of a
@@ -38,7 +39,7 @@ final class SegmentAllocator implements AutoCloseable {
     private static final int VOTES_BYTES = 64 << 10;
 
     /** Free space that appends leave for indexes, votes, deletion and the operator. */
-    static final long RESERVED_BYTES = 32L * STEP_BYTES;
+    static final long RESERVED_BYTES = BulkWriteRule.RESERVED_BYTES;
 
     /** Step by which the file grows. Smaller steps remap more often; larger steps slow recovery. */
     private static final long GROWTH_BYTES = 16L * STEP_BYTES;

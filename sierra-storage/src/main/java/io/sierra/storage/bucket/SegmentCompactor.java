@@ -15,6 +15,8 @@ import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.BucketIndex;
+import io.sierra.storage.internal.BulkWriteGate;
+import io.sierra.storage.internal.BulkWriteRule.Decision;
 import io.sierra.storage.internal.TombstoneBudget;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.read.BucketReader;
@@ -28,9 +30,11 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -62,6 +66,9 @@ import org.slf4j.LoggerFactory;
  * <p>On a full disk compaction starts without delay. While the disk lacks space for a whole
  * segment, the segment with the fewest surviving bytes goes first ({@link SmallestSegmentChooser}).
  *
+ * <p>Compacting a segment in cold storage takes local space until the new file has moved back, so
+ * such segments obey the {@link BulkWriteGate}. Local segments never wait for them.
+ *
  * <p>Only committed tombstones change files. Methods are thread-safe unless they say otherwise.
  */
 final class SegmentCompactor implements AutoCloseable {
@@ -88,6 +95,7 @@ final class SegmentCompactor implements AutoCloseable {
     private final TombstoneLookup lookups;
     private final BackgroundTask task;
     private final SegmentReplacer replacer;
+    private final BulkWriteGate bulkWrites;
 
     /** The bucket's partitions; set before any tombstone is added. */
     private List<Integer> partitionIds = List.of();
@@ -130,11 +138,13 @@ final class SegmentCompactor implements AutoCloseable {
             Erasures hidden,
             Erasures confirmed,
             TombstoneBudget budget,
+            BulkWriteGate bulkWrites,
             IntFunction<@Nullable String> damage) {
         this.bucketId = bucketId;
         this.files = files;
         this.index = index;
         this.archive = archive;
+        this.bulkWrites = bulkWrites;
         this.catalogue = catalogue;
         this.waiting =
                 new PendingTombstones(
@@ -285,7 +295,9 @@ final class SegmentCompactor implements AutoCloseable {
     }
 
     private boolean isUrgent() {
-        return isDiskFull() || missingBytes > 0;
+        return isDiskFull()
+                || missingBytes > 0
+                || bulkWrites.copies().read().decision() == Decision.FULL;
     }
 
     private boolean isDiskFull() {
@@ -358,20 +370,49 @@ final class SegmentCompactor implements AutoCloseable {
     /** Compacts the batch's next segment. Returns false if that segment must wait. */
     private boolean compactNext(CompactionBatch batch) throws IOException {
         checkSpace();
+        long coldBytes =
+                batch.segments().stream().mapToLong(archive::lengthBytesOf).max().orElse(0);
+        Decision cold = coldBytes == 0 ? Decision.WRITE : bulkWrites.decide(coldBytes);
+        // A full disk has no space left to keep for appends, and pending tombstones keep segments
+        // local.
+        boolean skipsCold = cold == Decision.WAIT || (cold == Decision.FULL && !isDiskFull());
+        IntPredicate isAllowed = number -> !skipsCold || !archive.has(number);
+        Optional<Integer> next = batch.segments().stream().filter(isAllowed::test).findFirst();
+        if (next.isEmpty()) {
+            long neededBytes = bulkWrites.rule().floorBytes() + coldBytes;
+            missingBytes = cold == Decision.FULL ? Math.max(0, neededBytes - usableBytes) : 0;
+            if (isUrgent() && hasNewerTombstones(batch)) {
+                abandonBatch(); // the newer tombstones may free local space
+            }
+            return false;
+        }
         if (usableBytes < ampleBytes()) {
-            return compactSmallest(batch);
+            return compactSmallest(batch, isAllowed);
         }
         missingBytes = 0;
-        return compact(batch, batch.nextSegment());
+        return compact(batch, next.get());
+    }
+
+    private boolean hasNewerTombstones(CompactionBatch batch) {
+        return waiting.all().size() > batch.size();
+    }
+
+    /** Lets the next batch start again with all pending tombstones. */
+    private void abandonBatch() {
+        currentBatch = null;
+        waiting.onEnd(List.of(), Map.of(), files.clock().millis());
     }
 
     /** Like {@link #compactNext}, while the disk lacks space for a whole segment. */
-    private boolean compactSmallest(CompactionBatch batch) throws IOException {
+    private boolean compactSmallest(CompactionBatch batch, IntPredicate isAllowed)
+            throws IOException {
         int sealed = index.sealedSegments();
         SmallestSegmentChooser sizes = batch.sizes();
+        batch.segments().stream().filter(number -> !isAllowed.test(number)).forEach(sizes::remove);
         // Archived segments come last: compacting them frees no local space.
         Stream<Integer> candidates =
                 batch.segments().headSet(sealed).stream()
+                        .filter(isAllowed::test)
                         .sorted(Comparator.comparing(archive::has));
         int unmeasured = sizes.nextToMeasure(candidates, usableBytes);
         if (unmeasured != SmallestSegmentChooser.NONE) {
@@ -386,10 +427,8 @@ final class SegmentCompactor implements AutoCloseable {
             return compact(batch, sizes.smallest());
         }
         Integer unsealed = batch.segments().ceiling(sealed);
-        if (missingBytes > 0 && waiting.all().size() > batch.size()) {
-            // Start again with the newer tombstones, which may leave fewer survivors.
-            currentBatch = null;
-            waiting.onEnd(List.of(), Map.of(), files.clock().millis());
+        if (missingBytes > 0 && hasNewerTombstones(batch)) {
+            abandonBatch(); // the newer tombstones may leave fewer survivors
         } else if (unsealed != null) {
             segmentToRoll = unsealed;
         }

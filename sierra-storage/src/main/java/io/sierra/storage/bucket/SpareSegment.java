@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
  * <p>Written zeros make small syncs faster, but double the bytes written. While the writer syncs
  * large batches, which gain little, the file's space is only reserved.
  *
- * <p>Call {@link #prepare}, {@link #retry}, {@link #giveTo} and {@link #close} on the bucket
- * thread. Startup deletes the file, because it may be incomplete.
+ * <p>Call {@link #prepare}, {@link #retry}, {@link #release}, {@link #giveTo} and {@link #close} on
+ * the bucket thread. Startup deletes the file, because it may be incomplete.
  */
 final class SpareSegment implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SpareSegment.class);
@@ -47,7 +47,7 @@ final class SpareSegment implements AutoCloseable {
         PREPARING,
         READY,
 
-        /** Failed on a full disk or an error. Not retried until the next segment. */
+        /** Released, or failed on a full disk or an error. Not retried until the next segment. */
         FAILED,
         CLOSED
     }
@@ -140,6 +140,14 @@ final class SpareSegment implements AutoCloseable {
     /** Returns true if the file is complete, so that {@link #giveTo} will use it. */
     boolean isReady() {
         return state == State.READY;
+    }
+
+    /** Deletes the file to free its space, and prepares no other until the next segment. */
+    synchronized void release() {
+        if (state == State.PREPARING || state == State.READY) {
+            discard();
+        }
+        state = State.FAILED;
     }
 
     /** Allows another attempt after a failure. Called when a new segment starts. */

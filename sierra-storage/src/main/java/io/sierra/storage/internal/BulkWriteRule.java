@@ -61,6 +61,15 @@ public record BulkWriteRule(long totalBytes, long segmentSizeBytes) {
         return leftBytes < floorBytes() ? Decision.FULL : Decision.WRITE;
     }
 
+    /**
+     * Like {@link #decide}, for history that a quorum may be waiting for. Such a writer gets one
+     * segment of the working space, and may use the space of live appends as a last resort.
+     */
+    public Decision decideUrgent(long usableBytes, boolean canFreeSpace) {
+        boolean mustWait = canFreeSpace && usableBytes < workingBytes() - segmentSizeBytes;
+        return mustWait ? Decision.WAIT : Decision.WRITE;
+    }
+
     /** Returns the free space that bulk writers never use: the reserve, and at most a segment. */
     public long floorBytes() {
         long liveBytes = Math.min(segmentSizeBytes, Math.max(MIN_LIVE_BYTES, totalBytes / 100));

@@ -2,6 +2,7 @@ package io.sierra.storage.internal;
 
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
@@ -17,6 +18,7 @@ public final class PeriodicTask {
 
     private final Duration interval;
     private final CountDownLatch stopRequested = new CountDownLatch(1);
+    private final Semaphore wakeUps = new Semaphore(0);
     private final Thread thread;
     private long busySinceNanos = System.nanoTime();
 
@@ -54,9 +56,28 @@ public final class PeriodicTask {
     private void run(BooleanSupplier step, Runnable finalStep) {
         boolean isRunning = true;
         while (isRunning) {
-            isRunning = step.getAsBoolean() ? throttle() : sleep(interval);
+            isRunning = step.getAsBoolean() ? throttle() : awaitNextStep();
         }
         finalStep.run();
+    }
+
+    private boolean awaitNextStep() {
+        try {
+            var _ = wakeUps.tryAcquire(interval.toNanos(), TimeUnit.NANOSECONDS);
+            return !isStopped();
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            return false;
+        } finally {
+            busySinceNanos = System.nanoTime();
+        }
+    }
+
+    /** Ends the current or the next interval between two steps early. Any thread. */
+    public void wake() {
+        if (wakeUps.availablePermits() == 0) {
+            wakeUps.release();
+        }
     }
 
     /** Sleeps as long as the task has just worked; returns false if the task must stop. */
@@ -88,6 +109,7 @@ public final class PeriodicTask {
      */
     public boolean stop() {
         stopRequested.countDown();
+        wakeUps.release();
         try {
             return !thread.isAlive() || thread.join(STOP_TIMEOUT);
         } catch (InterruptedException _) {

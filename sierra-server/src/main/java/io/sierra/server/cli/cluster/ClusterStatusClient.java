@@ -10,6 +10,7 @@ import io.sierra.server.info.ClusterInfo;
 import io.sierra.server.info.Contact;
 import io.sierra.server.info.NextRestart;
 import io.sierra.server.info.internal.ClusterNodes;
+import io.sierra.server.info.internal.CopyStatus;
 import io.sierra.server.info.internal.QuorumReport;
 import java.io.IOException;
 import java.time.Duration;
@@ -52,6 +53,7 @@ final class ClusterStatusClient {
 
     private final Set<Integer> unwritable = new HashSet<>();
     private final Map<Integer, ColdStorageUsage> archives = new TreeMap<>();
+    private final Map<Integer, CopyStatus> copies = new TreeMap<>();
     private final Map<Integer, Long> clockJumps = new TreeMap<>();
     private final Map<Integer, String> rejections = new TreeMap<>();
 
@@ -106,6 +108,7 @@ final class ClusterStatusClient {
     List<ClusterStatus> queryAllNodes(ClusterStatus status) {
         List<ClusterStatus> statuses = new ArrayList<>(List.of(status));
         rejections.clear();
+        copies.keySet().retainAll(Set.of(status.nodeIndex()));
         responding.keySet().retainAll(Set.of(status.nodeIndex()));
         for (Member member : status.nodes()) {
             if (member.takesPart() && member.index() != status.nodeIndex()) {
@@ -157,6 +160,11 @@ final class ClusterStatusClient {
         return archives;
     }
 
+    /** Returns the progress of the responding nodes that are copying partitions. */
+    Map<Integer, CopyStatus> copies() {
+        return copies;
+    }
+
     /** Returns the warning that each node gave about itself in its last response. */
     Map<Integer, String> warnings() {
         return warnings;
@@ -195,6 +203,8 @@ final class ClusterStatusClient {
             status.ifPresent(of ->
                     archives.compute(
                             of.nodeIndex(), (_, _) -> ColdStorageUsage.in(info).orElse(null)));
+            status.ifPresent(of ->
+                    copies.compute(of.nodeIndex(), (_, _) -> CopyStatus.in(info).orElse(null)));
             status.ifPresent(of -> zones.put(of.nodeIndex(), ZoneReport.parse(info)));
             status.ifPresent(of -> quorums.put(of.nodeIndex(), QuorumReport.parse(of, info)));
             status.map(ClusterStatus::nodeIndex)

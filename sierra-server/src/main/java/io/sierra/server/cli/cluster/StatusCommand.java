@@ -159,6 +159,7 @@ final class StatusCommand extends RemoteCommand {
                         client::contactOf,
                         nowMillis)
                 .print(out());
+        client.copies().forEach((node, copy) -> out().printf("%n%s%n", copy.describe(node)));
         client.zonesOf(statuses.getFirst()).print(out());
         client.clockJumps()
                 .forEach((node, millis) ->
@@ -300,6 +301,9 @@ final class StatusCommand extends RemoteCommand {
                                                 ClusterStatus::conflicts))));
         if (!client.archives().isEmpty()) {
             report.set("archiveByNode", mapper.valueToTree(client.archives()));
+        }
+        if (!client.copies().isEmpty()) {
+            report.set("copyByNode", mapper.valueToTree(client.copies()));
         }
         if (!client.clockJumps().isEmpty()) {
             report.set("clockJumpMillisByNode", mapper.valueToTree(client.clockJumps()));

@@ -1,0 +1,168 @@
+package io.sierra.server.info.internal;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.ClusterStatus.Partition;
+import io.sierra.cluster.Node;
+import io.sierra.storage.internal.CopyMeter;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+
+/**
+ * The progress of a node that copies partitions from other nodes.
+ *
+ * @param state {@code running}, {@code queued}, {@code waiting}, or one of {@link #BLOCKED_STATES}
+ * @param remainingSeconds an estimate; -1 if there is none
+ * @param reason why the copy is not running, and the remedy; empty while it runs
+ */
+public record CopyStatus(
+        @JsonProperty("state") String state,
+        @JsonProperty("remainingEntries") long remainingEntries,
+        @JsonProperty("bytesPerSecond") long bytesPerSecond,
+        @JsonProperty("remainingSeconds") long remainingSeconds,
+        @JsonProperty("reason") String reason) {
+    private static final String DISK_FULL = "disk_full";
+    private static final String COLD_STORAGE_FAILING = "cold_storage_failing";
+    private static final String NO_PROGRESS = "no_progress";
+
+    /** The states that need an operator if they last. */
+    public static final List<String> BLOCKED_STATES =
+            List.of(DISK_FULL, COLD_STORAGE_FAILING, NO_PROGRESS);
+
+    private static final String PREFIX = "cluster_copy_";
+    private static final long UNKNOWN = -1;
+
+    /** Returns the status of the node's copy, or empty if the node has nothing to copy. */
+    public static Optional<CopyStatus> of(Node node, ClusterStatus cluster) {
+        return of(
+                cluster,
+                node.copyReading(),
+                node.archiveStatus().problem(),
+                node.compressionStatus().problem());
+    }
+
+    static Optional<CopyStatus> of(
+            ClusterStatus cluster,
+            CopyMeter.Reading reading,
+            String archiveProblem,
+            String compressionProblem) {
+        List<Partition> joining =
+                cluster.partitions().stream()
+                        .filter(partition -> partition.wanted().contains(cluster.nodeIndex()))
+                        .filter(partition -> !partition.voters().contains(cluster.nodeIndex()))
+                        .toList();
+        long entries =
+                joining.stream()
+                        .mapToLong(it -> Math.max(0, it.confirmedIndex() - it.lastIndex()))
+                        .sum();
+        if (entries == 0) {
+            return Optional.empty();
+        }
+        boolean lacksReplicas =
+                joining.stream().anyMatch(it -> it.voters().size() < cluster.replicationFactor());
+        return Optional.of(
+                switch (reading.decision()) {
+                    case FULL -> withoutSpace(entries, archiveProblem, compressionProblem);
+                    case WAIT ->
+                            progressing(
+                                    "waiting",
+                                    entries,
+                                    reading,
+                                    "the copy waits for compression or cold storage to free disk"
+                                            + " space");
+                    case WRITE ->
+                            reading.isActive()
+                                    ? progressing("running", entries, reading, "")
+                                    : idle(entries, lacksReplicas);
+                });
+    }
+
+    private static CopyStatus progressing(
+            String state, long entries, CopyMeter.Reading reading, String reason) {
+        long seconds =
+                reading.entriesPerSecond() > 0
+                        ? (long) Math.ceil(entries / reading.entriesPerSecond())
+                        : UNKNOWN;
+        return new CopyStatus(
+                state, entries, Math.round(reading.bytesPerSecond()), seconds, reason);
+    }
+
+    private static CopyStatus withoutSpace(
+            long entries, String archiveProblem, String compressionProblem) {
+        String cause = "the copy cannot finish, because the disk is full";
+        if (!archiveProblem.isEmpty()) {
+            return stopped(
+                    COLD_STORAGE_FAILING,
+                    entries,
+                    cause + " and cold storage is failing: " + archiveProblem);
+        }
+        String remedy =
+                compressionProblem.isEmpty()
+                        ? ": enlarge the volume, or set archive.directory and segment.codec as on"
+                                + " the other nodes"
+                        : " (%s): enlarge the volume".formatted(compressionProblem);
+        return stopped(DISK_FULL, entries, cause + remedy);
+    }
+
+    /** Leaders copy a few buckets at a time, so a node may wait long while partitions move. */
+    private static CopyStatus idle(long entries, boolean lacksReplicas) {
+        return stopped(
+                lacksReplicas ? NO_PROGRESS : "queued",
+                entries,
+                "no leader is sending entries: if this lasts, check the leaders' cold storage and"
+                        + " logs");
+    }
+
+    private static CopyStatus stopped(String state, long entries, String reason) {
+        return new CopyStatus(state, entries, /* bytesPerSecond= */ 0, UNKNOWN, reason);
+    }
+
+    /** Passes on the name and value of each {@code INFO} field. */
+    public void writeFields(BiConsumer<String, String> out) {
+        out.accept(PREFIX + "state", state);
+        out.accept(PREFIX + "remaining_entries", Long.toString(remainingEntries));
+        out.accept(PREFIX + "bytes_per_second", Long.toString(bytesPerSecond));
+        out.accept(PREFIX + "remaining_seconds", Long.toString(remainingSeconds));
+        out.accept(PREFIX + "reason", reason);
+    }
+
+    /** Parses an {@code INFO} reply; returns empty if the node reports no copy. */
+    public static Optional<CopyStatus> in(String info) {
+        Map<String, String> fields =
+                info.lines()
+                        .filter(line -> line.startsWith(PREFIX) && line.contains(":"))
+                        .map(line -> line.substring(PREFIX.length()).split(":", 2))
+                        .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
+        return Optional.ofNullable(fields.get("state"))
+                .map(state ->
+                        new CopyStatus(
+                                state,
+                                Long.parseLong(fields.getOrDefault("remaining_entries", "0")),
+                                Long.parseLong(fields.getOrDefault("bytes_per_second", "0")),
+                                Long.parseLong(fields.getOrDefault("remaining_seconds", "-1")),
+                                fields.getOrDefault("reason", "")));
+    }
+
+    /** Describes the copy for {@code cluster status}. */
+    public String describe(int node) {
+        String progress =
+                remainingSeconds == UNKNOWN
+                        ? ""
+                        : ": %.1f MB/s, about %s left"
+                                .formatted(bytesPerSecond / 1e6, remainingTime());
+        return "node %d has %d log entries to copy%s".formatted(node, remainingEntries, progress)
+                + (reason.isEmpty() ? "" : System.lineSeparator() + "  " + reason);
+    }
+
+    private String remainingTime() {
+        Duration time = Duration.ofSeconds(remainingSeconds);
+        if (time.toHours() > 0) {
+            return "%d h %d min".formatted(time.toHours(), time.toMinutesPart());
+        }
+        return time.toMinutes() > 1 ? time.toMinutes() + " min" : remainingSeconds + " s";
+    }
+}

@@ -1,0 +1,114 @@
+package io.sierra.storage.internal;
+
+import io.sierra.storage.internal.BulkWriteRule.Decision;
+import io.sierra.storage.io.Device;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.LongSupplier;
+
+/** Applies the {@link BulkWriteRule} to an open store. Thread-safe. */
+public final class BulkWriteGate {
+    /** Background work that frees local disk space. The methods must not block. */
+    public interface Reclaimer {
+        /** Returns true if space will be freed, or if the newest segments are not examined yet. */
+        boolean canFreeSpace();
+
+        /** Starts any such work without the usual delay. Called often while space is short. */
+        void wake();
+    }
+
+    private final Device device;
+    private final long segmentSizeBytes;
+    private final LongSupplier segments;
+    private final CopyMeter copies;
+    private final List<Reclaimer> reclaimers = new CopyOnWriteArrayList<>();
+
+    /** Creates a gate for a store whose buckets have {@code segments} segments in total. */
+    public BulkWriteGate(
+            Device device, long segmentSizeBytes, LongSupplier segments, InstantSource clock) {
+        this.device = device;
+        this.segmentSizeBytes = segmentSizeBytes;
+        this.segments = segments;
+        this.copies = new CopyMeter(clock);
+    }
+
+    public void add(Reclaimer reclaimer) {
+        reclaimers.add(reclaimer);
+    }
+
+    public void remove(Reclaimer reclaimer) {
+        reclaimers.remove(reclaimer);
+    }
+
+    /** Returns the number of segments, from which a reclaimer can tell that there are new ones. */
+    public long segments() {
+        return segments.getAsLong();
+    }
+
+    /** Returns the progress of the copies that this store receives. */
+    public CopyMeter copies() {
+        return copies;
+    }
+
+    /** Decides on a bulk write, and wakes the reclaimers if space is short. */
+    public Decision decide(long lengthBytes) {
+        BulkWriteRule rule = rule();
+        long usableBytes = usableBytes();
+        return rule.decide(usableBytes, lengthBytes, rule.isShort(usableBytes) && reclaim());
+    }
+
+    /**
+     * Returns true if a replica may store a message of copied entries now, and records the outcome.
+     *
+     * @param isUrgent see {@link BulkWriteRule#decideUrgent}
+     */
+    public boolean admitCopy(long entries, long lengthBytes, boolean isUrgent) {
+        // Messages of all sizes pause alike, or the copy would creep on with the sender's probes.
+        Decision decision = decide(/* lengthBytes= */ 0);
+        if (isUrgent && decision != Decision.WRITE) {
+            decision = rule().decideUrgent(usableBytes(), decision == Decision.WAIT);
+        }
+        if (decision == Decision.WRITE) {
+            copies.onCopied(entries, lengthBytes);
+        } else {
+            copies.onPaused(decision);
+        }
+        return decision == Decision.WRITE;
+    }
+
+    /** Wakes the reclaimers; returns true if any can free space. */
+    private boolean reclaim() {
+        boolean canFreeSpace = reclaimers.stream().anyMatch(Reclaimer::canFreeSpace);
+        reclaimers.forEach(Reclaimer::wake);
+        return canFreeSpace;
+    }
+
+    /** See {@link BulkWriteRule#isShort}. */
+    public boolean isShort() {
+        return rule().isShort(usableBytes());
+    }
+
+    /** See {@link BulkWriteRule#bytesToArchive}. */
+    public long bytesToArchive() {
+        return rule().bytesToArchive(usableBytes());
+    }
+
+    /** Returns the rule for the current size of the volume, which an operator may enlarge. */
+    public BulkWriteRule rule() {
+        try {
+            return BulkWriteRule.of(device, segmentSizeBytes);
+        } catch (IOException _) {
+            return new BulkWriteRule(/* totalBytes= */ 0, segmentSizeBytes);
+        }
+    }
+
+    private long usableBytes() {
+        try {
+            return device.usableBytes();
+        } catch (IOException _) {
+            return Long.MAX_VALUE; // a write will report the problem
+        }
+    }
+}
