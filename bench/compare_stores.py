@@ -18,6 +18,7 @@ import compressed_stores
 import group_outage
 import large_stores
 import rebuilds
+import recovery
 import transfers
 from aggregates import Aggregates, Build
 from stores import ROOT, STREAMS, Nats, PostgreSql, Redis, RespStore, Sierra, Store, UmaDb, extract, run
@@ -177,9 +178,9 @@ PEER_SECTIONS = {
 }
 BASELINE_SECTIONS = {"flood": measure_flood, "million": measure_million}
 SECTIONS = PEER_SECTIONS | BASELINE_SECTIONS | large_stores.SECTIONS | compressed_stores.SECTIONS | rebuilds.SECTIONS
-SECTIONS |= transfers.SECTIONS | {"outage": measure_outage}
+SECTIONS |= transfers.SECTIONS | recovery.SECTIONS | {"outage": measure_outage}
 PAGE_SECTIONS = ["sustained", "large-loads", "large-ids", "large-commands", *compressed_stores.SECTIONS, *PEER_SECTIONS]
-PAGE_SECTIONS += [*rebuilds.SECTIONS, *transfers.SECTIONS, "outage"]
+PAGE_SECTIONS += [*rebuilds.SECTIONS, *transfers.SECTIONS, *recovery.SECTIONS, "outage"]
 
 
 def prepare(peers: Path, sections: Sequence[str]) -> None:
@@ -225,7 +226,7 @@ def main() -> None:
     add("--port", type=int, default=19100, help="first of 50 loopback ports")
     add("--no-wait", dest="wait", action="store_false", help="do not wait for background work")
     add("--events", type=int, default=2_000_000, help="events of the section rebuild")
-    add("--history", type=int, default=5_000_000, help="events of the section transfer")
+    add("--history", type=int, default=5_000_000, help="events of the sections transfer and recovery")
     large_stores.add_options(parser)
     options = parser.parse_args()
     for name in ("rounds", "seconds", "events", "history", "memory", "orders", "open_orders", "appends", "warm_up"):

@@ -30,11 +30,11 @@ def wait_until(what: str, condition: Callable[[], object], seconds: float = 180)
 class LocalCluster:
     """Nodes with 256 MB of heap each. Leaving the context kills the nodes and deletes their data."""
 
-    def __init__(self, launcher: Path, port: int, **settings: object) -> None:
+    def __init__(self, launcher: Path, port: int, parent: Path | None = None, **settings: object) -> None:
         """Each setting names an environment variable, such as partition_count for SIERRA_PARTITION_COUNT."""
         self.launcher = launcher
         self.port = port
-        self.temporary = tempfile.TemporaryDirectory(prefix="sierra-scale-out-")
+        self.temporary = tempfile.TemporaryDirectory(prefix="sierra-scale-out-", dir=parent)
         self.directory = Path(self.temporary.name)
         self.environment = os.environ | {"SIERRA_HEAP": "256m"}
         self.environment |= {f"SIERRA_{name.upper()}": str(value) for name, value in settings.items()}
