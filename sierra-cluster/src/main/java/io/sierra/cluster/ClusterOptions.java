@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param multicast whether to discover nodes on the local network. Incompatible with {@code keys},
  *     because any machine on that network could impersonate a node
  * @param keys file with the shared cluster key; null if the nodes trust the network
- * @param moveBytesPerSecond rate limit for copying partitions to new replicas
+ * @param moveBytesPerSecond rate limit for copying partitions to new replicas; 0 for the default
+ *     rates, which restore missing replicas faster than they rebalance
  * @param clientAddress address for clients, for display
  * @param tlsAddress TLS address for clients; empty without TLS
  * @param version server version, for display

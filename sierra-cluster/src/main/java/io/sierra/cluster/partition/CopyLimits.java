@@ -12,15 +12,15 @@ import org.jspecify.annotations.Nullable;
 public final class CopyLimits {
     public static final CopyLimits NONE = new CopyLimits(Integer.MAX_VALUE, Long.MAX_VALUE);
 
-    private static final long MICROS_PER_MILLI = 1_000;
+    /** The default rate for a partition that has all its replicas. */
+    @Internal public static final long REBALANCING_BYTES_PER_SECOND = 16 << 20;
 
-    /** How far a log copy may run ahead of the rate limit; about the interval between checks. */
-    private static final long AHEAD_MICROS = 50 * MICROS_PER_MILLI;
-
-    private static final long SECOND_MICROS = 1_000 * MICROS_PER_MILLI;
+    /** The default rate for a partition that lacks a replica. */
+    private static final long RECOVERY_BYTES_PER_SECOND = 128 << 20;
 
     private final int maxPartitions;
-    private final long bytesPerSecond;
+    private final CopyRateLimit rebalancing;
+    private final CopyRateLimit recovery;
     private int partitions;
 
     /** The node's limits, if this is the share of one bucket. */
@@ -32,17 +32,34 @@ public final class CopyLimits {
     /** When a copy of this bucket last made progress. */
     private long progressAt = Long.MIN_VALUE;
 
-    /** When the bytes sent so far would finish at the allowed rate, on the replicas' clock. */
-    private long dueMicros = Long.MIN_VALUE / 2;
-
+    /** Creates limits with one rate for all copies. */
     public CopyLimits(int maxPartitions, long bytesPerSecond) {
-        this(maxPartitions, bytesPerSecond, /* node= */ null);
+        CopyRateLimit rate = new CopyRateLimit(bytesPerSecond);
+        this.node = null;
+        this.maxPartitions = maxPartitions;
+        this.rebalancing = rate;
+        this.recovery = rate;
     }
 
-    private CopyLimits(int maxPartitions, long bytesPerSecond, @Nullable CopyLimits node) {
+    private CopyLimits(
+            int maxPartitions,
+            CopyRateLimit rebalancing,
+            CopyRateLimit recovery,
+            @Nullable CopyLimits node) {
         this.node = node;
         this.maxPartitions = maxPartitions;
-        this.bytesPerSecond = bytesPerSecond;
+        this.rebalancing = rebalancing;
+        this.recovery = recovery;
+    }
+
+    /** Returns limits that restore missing replicas faster than they rebalance. */
+    @Internal
+    public static CopyLimits withDefaultRates(int maxPartitions) {
+        return new CopyLimits(
+                maxPartitions,
+                new CopyRateLimit(REBALANCING_BYTES_PER_SECOND),
+                new CopyRateLimit(RECOVERY_BYTES_PER_SECOND),
+                /* node= */ null);
     }
 
     /** Returns the limits for one bucket, whose partitions are copied together in a single slot. */
@@ -51,7 +68,8 @@ public final class CopyLimits {
         return equals(NONE)
                 ? this
                 : buckets.computeIfAbsent(
-                        bucketId, _ -> new CopyLimits(Integer.MAX_VALUE, bytesPerSecond, this));
+                        bucketId,
+                        _ -> new CopyLimits(Integer.MAX_VALUE, rebalancing, recovery, this));
     }
 
     /** Records when a copy last made progress, and returns that time for the copy's whole slot. */
@@ -81,16 +99,8 @@ public final class CopyLimits {
         }
     }
 
-    /** Records sent bytes, and returns the time at which the sender may continue. */
-    synchronized long sent(long nowMillis, long bytes) {
-        if (node != null) {
-            return node.sent(nowMillis, bytes);
-        }
-        if (bytesPerSecond == Long.MAX_VALUE) {
-            return nowMillis; // NONE is shared across clocks, so it must keep no state
-        }
-        long now = nowMillis * MICROS_PER_MILLI;
-        dueMicros = Math.max(dueMicros, now) + bytes * SECOND_MICROS / bytesPerSecond;
-        return dueMicros - now <= AHEAD_MICROS ? nowMillis : dueMicros / MICROS_PER_MILLI;
+    /** Returns the rate of a copy, which depends on whether its partition lacks a replica. */
+    CopyRateLimit rate(boolean lacksReplica) {
+        return lacksReplica ? recovery : rebalancing;
     }
 }

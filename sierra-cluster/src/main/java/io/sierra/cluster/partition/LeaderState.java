@@ -292,6 +292,11 @@ final class LeaderState implements ReplicaRole {
 
     /** Returns true if a quorum has not been silent since the given time. */
     boolean hearsMajority(long millis, Configuration configuration, Member self) {
+        return votersHeardSince(millis, configuration, self) >= configuration.majority();
+    }
+
+    /** Counts the voters, including the leader, that have not been silent since the given time. */
+    int votersHeardSince(long millis, Configuration configuration, Member self) {
         int hearing = 0;
         for (Member voter : configuration.voters()) {
             MemberProgress progress = of(voter);
@@ -299,7 +304,7 @@ final class LeaderState implements ReplicaRole {
                     voter.equals(self) || (progress != null && !progress.isSilentSince(millis));
             hearing += isHeard ? 1 : 0;
         }
-        return hearing >= configuration.majority();
+        return hearing;
     }
 
     /** Returns true if a quorum has acknowledged the given heartbeat round or a later one. */

@@ -185,7 +185,8 @@ final class LogReplicator {
         progress.sent(entries);
         if (!entries.isEmpty() && isJoining(leading, progress.member)) {
             long bytes = entries.stream().mapToLong(ReplicaLog.Entry::lengthBytes).sum();
-            progress.throttledUntil = copyLimits.sent(clock.now(), bytes);
+            progress.throttledUntil =
+                    copyLimits.rate(reconfigurer.lacksReplica(leading)).sent(clock.now(), bytes);
             copiesAt =
                     progress.throttledUntil > clock.now()
                             ? Math.min(copiesAt, progress.throttledUntil)

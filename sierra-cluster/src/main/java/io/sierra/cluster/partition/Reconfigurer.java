@@ -43,6 +43,12 @@ final class Reconfigurer {
         return log.configuration().voters().equals(target) && target.getFirst().equals(self);
     }
 
+    /** Returns true if fewer voters respond than the partition should have. */
+    boolean lacksReplica(LeaderState leading) {
+        long since = clock.now() - clock.times().election();
+        return leading.votersHeardSince(since, log.configuration(), self) < target.size();
+    }
+
     void onStoppedLeading() {
         copyPermit.end();
     }

@@ -298,7 +298,9 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                 clock,
                 runtime::randomLong,
                 ReplicaLimits.of(partitioning.partitionCount(), writerThreads, segmentSizeBytes),
-                new CopyLimits(BUCKETS_MOVED_AT_ONCE, options.moveBytesPerSecond()),
+                options.moveBytesPerSecond() == 0
+                        ? CopyLimits.withDefaultRates(BUCKETS_MOVED_AT_ONCE)
+                        : new CopyLimits(BUCKETS_MOVED_AT_ONCE, options.moveBytesPerSecond()),
                 Times.DEFAULT);
     }
 

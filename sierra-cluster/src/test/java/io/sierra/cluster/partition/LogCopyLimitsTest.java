@@ -10,7 +10,7 @@ final class LogCopyLimitsTest {
 
     @Test
     void logCopy_isThrottledToTheRateLimit() {
-        CopyLimits limits = new CopyLimits(1, BYTES_PER_SECOND);
+        CopyRateLimit limits = new CopyRateLimit(BYTES_PER_SECOND);
         long start = -5_000; // a monotonic clock may be negative
         long bytes = 0;
         for (long now = start; now < start + 10_000; ) {
@@ -22,9 +22,25 @@ final class LogCopyLimitsTest {
 
     @Test
     void logCopy_afterIdlePeriod_cannotBurst() {
-        CopyLimits limits = new CopyLimits(1, BYTES_PER_SECOND);
+        CopyRateLimit limits = new CopyRateLimit(BYTES_PER_SECOND);
         assertThat(limits.sent(0, MESSAGE_BYTES)).isZero();
         assertThat(limits.sent(60_000, BYTES_PER_SECOND)).isEqualTo(61_000);
+    }
+
+    @Test
+    void defaultRates_favorMissingReplicas() {
+        CopyLimits limits = CopyLimits.withDefaultRates(1).ofBucket(0);
+        assertThat(limits.rate(/* lacksReplica= */ false).sent(0, 128 << 20)).isEqualTo(8_000);
+        assertThat(limits.rate(/* lacksReplica= */ true).sent(0, 128 << 20)).isEqualTo(1_000);
+    }
+
+    @Test
+    void configuredRate_limitsAllCopiesTogether() {
+        CopyLimits node = new CopyLimits(1, BYTES_PER_SECOND);
+        assertThat(node.ofBucket(0).rate(/* lacksReplica= */ false).sent(0, BYTES_PER_SECOND))
+                .isEqualTo(1_000);
+        assertThat(node.ofBucket(1).rate(/* lacksReplica= */ true).sent(0, BYTES_PER_SECOND))
+                .isEqualTo(2_000);
     }
 
     @Test

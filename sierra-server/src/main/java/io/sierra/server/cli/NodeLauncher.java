@@ -77,11 +77,7 @@ final class NodeLauncher implements ServerLauncher {
         TlsEntrance tls = TlsSetup.of(settings.tls());
         requireAdminAndTlsFree(settings);
         requireAvailable(config.codec());
-        LocalNode node =
-                open(
-                        settings,
-                        DeadlineOptions.DEFAULT.withEnabled(config.firesDeadlines()),
-                        config.zone());
+        LocalNode node = open(config);
         node.setReadCacheBytes(
                 HeapBudget.ofThisProcess()
                         .configure(
@@ -218,7 +214,8 @@ final class NodeLauncher implements ServerLauncher {
         }
     }
 
-    private static LocalNode open(Settings settings, DeadlineOptions deadlines, String zone) {
+    private static LocalNode open(ServerConfig config) {
+        Settings settings = config.settings();
         WriteBufferCheck buffers =
                 new WriteBufferCheck(settings.bucket().count(), settings.segment().sizeBytes());
         buffers.requireRoom();
@@ -229,15 +226,17 @@ final class NodeLauncher implements ServerLauncher {
             NodeOptions options = nodeOptions(settings);
             Settings.Cluster cluster = settings.cluster();
             if (cluster != null) {
-                options = options.withCluster(clusterOptions(settings, cluster));
+                options =
+                        options.withCluster(
+                                clusterOptions(settings, cluster, config.moveBytesPerSecond()));
                 requireClusterPortsFree(cluster);
             }
             return LocalNode.open(
                     options,
                     FileDevice.open(options.directory()),
                     InstantSource.system(),
-                    deadlines,
-                    zone);
+                    DeadlineOptions.DEFAULT.withEnabled(config.firesDeadlines()),
+                    config.zone());
         } catch (OutOfMemoryError e) {
             throw buffers.explain(e);
         } catch (IOException e) {
@@ -311,7 +310,8 @@ final class NodeLauncher implements ServerLauncher {
                 /* cluster= */ null);
     }
 
-    static ClusterOptions clusterOptions(Settings settings, Settings.Cluster cluster) {
+    static ClusterOptions clusterOptions(
+            Settings settings, Settings.Cluster cluster, long moveBytesPerSecond) {
         Path keys = cluster.keys();
         if (keys != null && !Files.isReadable(keys)) {
             throw new CommandFailedException(
@@ -327,7 +327,7 @@ final class NodeLauncher implements ServerLauncher {
                 cluster.peers().stream().map(HostAndPort::toString).toList(),
                 cluster.multicast(),
                 keys,
-                cluster.moveBytesPerSecond(),
+                moveBytesPerSecond,
                 withoutWildcard(advertisedAddress(settings), cluster).toString(),
                 tls == null ? "" : withoutWildcard(tls.address(), cluster).toString(),
                 ServerFacts.productVersion(),

@@ -1,5 +1,6 @@
 package io.sierra.server.config;
 
+import io.sierra.cluster.partition.CopyLimits;
 import io.sierra.cluster.partition.Terms;
 import io.sierra.storage.SyncPolicy;
 import java.util.List;
@@ -60,7 +61,12 @@ final class ClusterSettingsBuilder {
                         .map(host.workingDirectory()::resolve)
                         .orElse(null),
                 values.get(ConfigOptions.CLUSTER_APPEND_TIMEOUT_MS),
-                values.get(ConfigOptions.CLUSTER_MOVE_BYTES_PER_SECOND));
+                rebalancingRate(values));
+    }
+
+    static long rebalancingRate(OptionValues values) {
+        return values.get(ConfigOptions.CLUSTER_MOVE_BYTES_PER_SECOND)
+                .orElse(CopyLimits.REBALANCING_BYTES_PER_SECOND);
     }
 
     /** Returns the replication factor, or 0 if it is not set. */

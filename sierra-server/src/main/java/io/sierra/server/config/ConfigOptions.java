@@ -90,8 +90,8 @@ final class ConfigOptions {
     static final ConfigOption<Optional<Path>> CLUSTER_KEYS =
             option("cluster.keys", pathOrNone(), "");
 
-    static final ConfigOption<Long> CLUSTER_MOVE_BYTES_PER_SECOND =
-            option("cluster.move_bytes_per_second", bytes(64 * KIB, 10 * GIB), "16MB");
+    static final ConfigOption<Optional<Long>> CLUSTER_MOVE_BYTES_PER_SECOND =
+            option("cluster.move_bytes_per_second", autoOr(bytes(64 * KIB, 10 * GIB)), AUTO);
 
     static final ConfigOption<Integer> ERASE_DELAY_MS =
             option(

@@ -15,6 +15,9 @@ final class EffectiveValueFormatter {
 
     static SettingValues of(OptionValues values, Settings settings) {
         Map<ConfigOption<?>, Object> resolved = resolved(settings);
+        resolved.put(
+                ConfigOptions.CLUSTER_MOVE_BYTES_PER_SECOND,
+                ClusterSettingsBuilder.rebalancingRate(values));
         Map<String, String> texts = new LinkedHashMap<>();
         for (ConfigOption<?> option : ConfigOptions.ALL.values()) {
             if (!option.isSecret()) {

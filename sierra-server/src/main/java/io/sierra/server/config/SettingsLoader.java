@@ -74,6 +74,7 @@ public final class SettingsLoader {
                 parsed.get(ConfigOptions.CACHE_READ_BYTES),
                 parsed.get(ConfigOptions.NODE_ZONE),
                 parsed.get(ConfigOptions.SEGMENT_CODEC),
+                parsed.get(ConfigOptions.CLUSTER_MOVE_BYTES_PER_SECOND).orElse(0L),
                 EffectiveValueFormatter.of(parsed, settings));
     }
 

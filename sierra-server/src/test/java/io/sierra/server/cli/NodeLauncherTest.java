@@ -331,7 +331,8 @@ final class NodeLauncherTest {
     }
 
     private static ClusterOptions clusterOptions(Settings settings) {
-        return NodeLauncher.clusterOptions(settings, Objects.requireNonNull(settings.cluster()));
+        Settings.Cluster cluster = Objects.requireNonNull(settings.cluster());
+        return NodeLauncher.clusterOptions(settings, cluster, cluster.moveBytesPerSecond());
     }
 
     /** A node listens on the configured cluster port and on that port plus 97. */

@@ -22,6 +22,7 @@ final class TestLauncher {
                                 settings.cache().capacityBytes(),
                                 /* zone= */ "",
                                 SegmentCodec.NONE,
+                                /* moveBytesPerSecond= */ 0,
                                 SettingValues.NONE));
     }
 }

@@ -15,6 +15,7 @@ import java.util.List;
  * @param readCacheBytes {@code cache.read_bytes}
  * @param zone {@code node.zone}; empty if not set
  * @param codec {@code segment.codec}
+ * @param moveBytesPerSecond {@code cluster.move_bytes_per_second}; 0 for {@code auto}
  * @param values for {@code CONFIG GET}
  */
 public record ServerConfig(
@@ -25,6 +26,7 @@ public record ServerConfig(
         long readCacheBytes,
         String zone,
         SegmentCodec codec,
+        long moveBytesPerSecond,
         SettingValues values) {
     public ServerConfig {
         warnings = List.copyOf(warnings);
