@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.HistoryReader;
 import io.sierra.storage.bucket.ReplicatedLogs;
 import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.internal.BackPressureCounts.Cause;
+import io.sierra.storage.io.DiskFaultInjector;
+import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
@@ -19,6 +22,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -35,13 +39,14 @@ final class ReplicatedLogsTest {
 
     private static final class Replica {
         MemoryDevice disk = new MemoryDevice();
+        FaultyDevice device = new FaultyDevice(disk);
         EventStore store = open();
         final List<EncodedEntry> appended = new ArrayList<>();
 
         private EventStore open() {
             try {
                 return EventStore.open(
-                        disk,
+                        device,
                         OPTIONS,
                         SegmentLengths.DEFAULT,
                         BackgroundExecutors.threads(),
@@ -117,6 +122,7 @@ final class ReplicatedLogsTest {
 
         void losePower() throws IOException {
             disk = disk.crashLosingAllUnsynced();
+            device = new FaultyDevice(disk);
             store = open();
         }
 
@@ -309,6 +315,90 @@ final class ReplicatedLogsTest {
         assertThat(leader.logs().read(PARTITION, 2, 0))
                 .extracting(EncodedEntry::logIndex)
                 .containsExactly(2L);
+    }
+
+    private void fillSegments(int count) throws IOException {
+        while (leader.bucket().status().segments() < count) {
+            leader.append("x".repeat(1_000));
+            leader.confirmAll();
+            leader.append(/* partitionId= */ 0, "y".repeat(1_000));
+            leader.confirmAll(/* partitionId= */ 0);
+        }
+    }
+
+    @Test
+    void history_isReadInTheBackground_andSentFromMemory() throws Exception {
+        fillSegments(4);
+        Semaphore results = new Semaphore(0);
+        HistoryReader history = leader.logs().history();
+        history.start(/* cacheBytes= */ 1 << 20, results::release);
+        Thread bucketThread = Thread.currentThread();
+        int[] ownReads = {0};
+        leader.device
+                .faults()
+                .runBefore(
+                        DiskFaultInjector.Operation.READ,
+                        10_000,
+                        () -> {
+                            if (bucketThread.equals(Thread.currentThread())) {
+                                ownReads[0]++;
+                            }
+                        });
+
+        long last = leader.bucket().lastLogIndex(PARTITION);
+        List<EncodedEntry> sent = new ArrayList<>();
+        while (sent.size() < last) {
+            if (history.isLoaded(PARTITION, sent.size() + 1L)) {
+                sent.addAll(leader.logs().read(PARTITION, sent.size() + 1L, 4_000));
+            } else {
+                results.acquire();
+                history.poll();
+            }
+        }
+
+        assertThat(last).isGreaterThan(150);
+        assertThat(ownReads[0]).as("reads of file headers and checkpoints").isLessThan(30);
+        for (EncodedEntry entry : sent) {
+            assertThat(follower.logs().append(entry)).isTrue();
+            follower.confirmAll();
+        }
+        assertThat(follower.payloads()).isEqualTo(leader.payloads());
+    }
+
+    private static void load(Replica replica, long logIndex) {
+        HistoryReader history = replica.logs().history();
+        while (!history.isLoaded(PARTITION, logIndex)) {
+            assertThat(history.needsPoll()).isTrue();
+            history.poll();
+        }
+    }
+
+    @Test
+    void history_excludesEntriesThatCanStillBeReplaced() throws IOException {
+        leader.append("committed");
+        leader.confirmAll();
+        leader.append("uncommitted");
+        leader.makeDurable();
+
+        load(leader, 1);
+
+        assertThat(leader.logs().read(PARTITION, 1, 4_000)).hasSize(1);
+        assertThat(leader.logs().history().isLoaded(PARTITION, 2)).isTrue();
+        assertThat(leader.logs().read(PARTITION, 2, 4_000)).hasSize(1);
+        leader.confirmAll();
+    }
+
+    @Test
+    void historyThatNoReplicaTakes_isEvicted() throws IOException {
+        fillSegments(2);
+        HistoryReader history = leader.logs().history();
+        load(leader, 1);
+
+        history.evictUnused();
+        assertThat(history.isLoaded(PARTITION, 1)).isTrue();
+        history.evictUnused();
+        history.evictUnused();
+        assertThat(history.isLoaded(PARTITION, 1)).isFalse();
     }
 
     @Test

@@ -7,8 +7,10 @@ import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.agent.AnsweredSinks;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.HistoryReader;
 import io.sierra.storage.bucket.PartitionRemoval;
 import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.segment.EncodedEntry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -47,6 +49,9 @@ final class BucketReplicas {
 
     /** Each replica's next timer deadline, cached so that a tick need not visit them all. */
     private long[] dueAt = {};
+
+    /** Wakes the bucket thread; null in a simulation, which has no threads. */
+    private @Nullable Runnable wakeUp;
 
     /** Whether the bucket was written since the last periodic check. */
     private boolean hasWritten;
@@ -112,6 +117,21 @@ final class BucketReplicas {
         store.onAppended(this::onAppended);
     }
 
+    /** Lets another thread read this bucket's history. Call before the first tick. */
+    void readHistoryInBackground(Runnable onLoaded) {
+        wakeUp = onLoaded;
+    }
+
+    private void startHistoryReader() {
+        if (wakeUp != null) {
+            history().start(Share.REPLICA_READ_AHEAD.bytes() / partitioning.bucketCount(), wakeUp);
+        }
+    }
+
+    private HistoryReader history() {
+        return bucket.store().replicatedLogs().history();
+    }
+
     private void onAppended(EncodedEntry entry) {
         LocalReplica replica = replicaOf(entry.partitionId());
         if (replica != null) {
@@ -165,6 +185,7 @@ final class BucketReplicas {
         }
         BucketStore store = bucket.store();
         store.onAppended(this::onAppended);
+        startHistoryReader();
         replicas.forEach(replica -> replica.onReopened(store));
         for (int id : removing.keySet()) {
             dirty.remove(replicas.set(positionOf(id), factory.open(id, store, clock.time())));
@@ -248,6 +269,7 @@ final class BucketReplicas {
         if (!isOpen()) {
             clock.tickNotLaterThan(clock.time());
             if (bucket.state() instanceof Bucket.Open(BucketStore store)) {
+                startHistoryReader();
                 open(store);
             }
         }
@@ -285,6 +307,7 @@ final class BucketReplicas {
             BucketStore store = bucket.store();
             try {
                 store.runMaintenance();
+                history().evictUnused();
                 if (!hasWritten || clock.time() - notedAt >= DURABLE_END_MILLIS) {
                     store.noteDurableEnd();
                     notedAt = clock.time();
@@ -304,23 +327,18 @@ final class BucketReplicas {
 
     /** Processes the input so far; returns 0 if there is no work until new input or a tick. */
     int doWork() {
-        search();
-        int work = dirty.isEmpty() ? 0 : processBatch();
-        return work + (isSearching() ? 1 : 0);
-    }
-
-    private boolean isSearching() {
-        return isOpen() && bucket.store().replicatedLogs().isSearching();
-    }
-
-    /** Continues locating entries that followers need, and wakes the replicas when done. */
-    private void search() {
-        if (isSearching()) {
-            bucket.store().replicatedLogs().search();
-            if (!isSearching()) {
-                replicas.forEach(this::markDirty);
+        if (!isOpen()) {
+            return 0;
+        }
+        if (history().poll()) {
+            for (LocalReplica replica : replicas) {
+                if (replica.log().takeAwaitsHistory()) {
+                    markDirty(replica);
+                }
             }
         }
+        int work = dirty.isEmpty() ? 0 : processBatch();
+        return work + (history().needsPoll() ? 1 : 0);
     }
 
     /** Replicates, writes, syncs and publishes the changes; returns 1 if work remains. */

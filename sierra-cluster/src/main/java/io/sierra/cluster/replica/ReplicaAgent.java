@@ -3,6 +3,7 @@ package io.sierra.cluster.replica;
 import io.sierra.cluster.internal.LegacyAppendAdapter;
 import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.partition.Message;
 import io.sierra.cluster.partition.internal.ForcedVoters;
 import io.sierra.cluster.partition.internal.LogReport;
 import io.sierra.cluster.transport.SendRound;
@@ -49,6 +50,9 @@ public final class ReplicaAgent implements Runnable {
      */
     private static final int TASK_LIMIT = 4_096;
 
+    /** Maximum bytes of history per batch, while no live append waits for the batch. */
+    private static final int BATCH_HISTORY_BYTES = 4 << 20;
+
     private static final long HUNG_NANOS = TimeUnit.SECONDS.toNanos(8);
 
     /** How long shutdown waits for leadership transfers. */
@@ -67,6 +71,7 @@ public final class ReplicaAgent implements Runnable {
 
     private final AnsweredSinks sinks = new AnsweredSinks();
     private final List<AppendRequest> group = new ArrayList<>();
+    private final HistoryQueue history = new HistoryQueue();
     private final MessageBatcher outgoing;
     private final AdaptiveTimeouts timeouts;
     private final AgentClock clock;
@@ -75,8 +80,11 @@ public final class ReplicaAgent implements Runnable {
     /** Start time of the last loop iteration, used to detect a hung disk. */
     @Published private volatile long lastRoundNanos;
 
-    /** Size of the messages that this iteration has processed. */
+    /** Size of the messages that this iteration has processed, without history. */
     private long batchBytes;
+
+    /** Whether this iteration has received a message other than history or a heartbeat. */
+    private boolean hasLiveInput;
 
     /** Whether this iteration has synced, and so has already flushed its messages. */
     private boolean hasSynced;
@@ -175,10 +183,23 @@ public final class ReplicaAgent implements Runnable {
         long arrival = clock.read();
         mailbox.execute(() -> {
             messageBytes.addAndGet(-lengthBytes);
-            batchBytes += lengthBytes;
             timeouts.onDelay(clock.time() - arrival);
-            envelopes.forEach(envelope -> onMessage(node, envelope));
+            envelopes.forEach(envelope -> onReceived(node, envelope));
         });
+    }
+
+    private void onReceived(int node, MessageCodec.Envelope envelope) {
+        int lengthBytes = MessageCodec.lengthOf(envelope);
+        if (history.mustQueue(envelope)) {
+            messageBytes.addAndGet(lengthBytes);
+            history.add(new HistoryQueue.Received(node, envelope, lengthBytes));
+        } else {
+            batchBytes += lengthBytes;
+            hasLiveInput |=
+                    !(envelope.message() instanceof Message.Append append
+                            && append.entries().isEmpty());
+            onMessage(node, envelope);
+        }
     }
 
     private void onMessage(int node, MessageCodec.Envelope envelope) {
@@ -348,6 +369,7 @@ public final class ReplicaAgent implements Runnable {
     @Override
     public void run() {
         var _ = SendRound.begin();
+        buckets.forEach(owned -> owned.readHistoryInBackground(() -> mailbox.execute(() -> {})));
         for (long now = nanoTime.getAsLong(); shouldContinue(now); now = nanoTime.getAsLong()) {
             hasSynced = false;
             int work = doWork(now);
@@ -408,7 +430,10 @@ public final class ReplicaAgent implements Runnable {
     int doWork(long nowNanos) {
         lastRoundNanos = nowNanos;
         clock.beginIteration(nowNanos);
+        batchBytes = 0;
+        hasLiveInput = false;
         int work = runTasks();
+        work += stageHistory();
         for (BucketReplicas owned : buckets) {
             if (owned.isOpen()
                     && owned.bucket().deadlines().isRoundDue(nowNanos, mailbox.size() > 0)) {
@@ -433,11 +458,28 @@ public final class ReplicaAgent implements Runnable {
 
     private int runTasks() {
         int tasks = 0;
-        batchBytes = 0;
         while (tasks < TASK_LIMIT && batchBytes < BATCH_MESSAGE_BYTES && mailbox.runTasks(1) > 0) {
             tasks++;
         }
         return tasks;
+    }
+
+    /** Stages a large batch of history, but only a small batch while a live append waits. */
+    private int stageHistory() {
+        int messages = 0;
+        long bytes = 0;
+        while (!history.isEmpty() && bytes < historyLimit()) {
+            HistoryQueue.Received next = history.remove();
+            messageBytes.addAndGet(-next.lengthBytes());
+            bytes += next.lengthBytes();
+            onMessage(next.node(), next.envelope());
+            messages += 1 + runTasks();
+        }
+        return messages;
+    }
+
+    private long historyLimit() {
+        return hasLiveInput || mailbox.size() > 0 ? BATCH_MESSAGE_BYTES : BATCH_HISTORY_BYTES;
     }
 
     private void tick() {

@@ -66,6 +66,7 @@ final class StoreBackedLog implements ReplicaLog {
     private boolean maySendLosses;
 
     private boolean hasWithheldLoss;
+    private boolean awaitsHistory;
 
     private int lastLengthBytes;
 
@@ -197,10 +198,20 @@ final class StoreBackedLog implements ReplicaLog {
 
     @Override
     public boolean isAtHand(long index) {
-        return recent.has(index)
-                || index > end.index()
-                || readFailure != null
-                || logs.isAtHand(partitionId, index);
+        boolean isAtHand =
+                recent.has(index)
+                        || index > end.index()
+                        || readFailure != null
+                        || logs.history().isLoaded(partitionId, index);
+        awaitsHistory |= !isAtHand;
+        return isAtHand;
+    }
+
+    /** Returns true if the protocol has waited for an entry since the last call. */
+    boolean takeAwaitsHistory() {
+        boolean hasWaited = awaitsHistory;
+        awaitsHistory = false;
+        return hasWaited;
     }
 
     @Override

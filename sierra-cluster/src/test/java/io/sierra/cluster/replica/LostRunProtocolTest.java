@@ -303,6 +303,9 @@ final class LostRunProtocolTest {
         sync();
         replica.onSynced(now, replica.writes());
         replica.flush(now);
+        while (bucket.replicatedLogs().history().poll()) {
+            replica.flush(now);
+        }
     }
 
     private void sync() throws IOException {

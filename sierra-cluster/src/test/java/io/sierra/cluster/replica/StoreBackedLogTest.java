@@ -114,7 +114,9 @@ final class StoreBackedLogTest {
                     .moveWhatIsDue();
             assertThat(bucket.archive().has(0)).isTrue();
             StoreBackedLog log = new StoreBackedLog(0, bucket, /* recentBytes= */ 0);
-            awaitAtHand(log);
+            while (!bucket.replicatedLogs().isAtHand(0, 2)) { // located, but not in memory
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+            }
 
             disk.mount("/mnt", null);
             mount.faults()
@@ -123,12 +125,14 @@ final class StoreBackedLogTest {
                             1); // files that are already open keep failing
             if (asksForTerm) {
                 assertThat(log.isTermAtHand(2)).isFalse();
+                awaitAtHand(bucket, log); // the background read has failed
+                assertThat(log.isTermAtHand(2)).isFalse();
             } else {
                 assertThat(log.entriesFrom(2)).isEmpty();
             }
             assertThat(log.isAtHand(2)).isFalse();
             disk.mount("/mnt", archive);
-            awaitAtHand(log);
+            awaitAtHand(bucket, log);
 
             assertThat(log.failure()).isNull();
             assertThat(log.isTermAtHand(2)).isTrue();
@@ -286,8 +290,9 @@ final class StoreBackedLogTest {
         }
     }
 
-    private static void awaitAtHand(StoreBackedLog log) {
+    private static void awaitAtHand(BucketStore bucket, StoreBackedLog log) {
         while (!log.isAtHand(2)) {
+            bucket.replicatedLogs().history().poll();
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
     }
@@ -349,7 +354,7 @@ final class StoreBackedLogTest {
             assertThat(log.guessedFrom()).isZero();
 
             isExhausted.set(false);
-            awaitAtHand(log);
+            awaitAtHand(bucket, log);
 
             assertThat(log.guessedFrom()).isOne();
         }

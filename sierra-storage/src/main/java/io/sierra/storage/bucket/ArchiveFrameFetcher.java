@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -164,6 +165,16 @@ final class ArchiveFrameFetcher implements ArchivedFrames {
             frames.pollFirstEntry();
         }
         return read;
+    }
+
+    /** Opens a cursor for a background thread, which may wait for cold storage. */
+    FrameCursor cursor() {
+        return reader.cursor();
+    }
+
+    /** Returns the threads that may wait for cold storage. */
+    Executor executor() {
+        return threads;
     }
 
     <T> CompletableFuture<T> submit(Callable<T> read) {

@@ -1,6 +1,5 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.storage.concurrent.OwnedBy;
 import java.util.Arrays;
 import java.util.Collections;
 import org.agrona.collections.IntArrayList;
@@ -11,7 +10,6 @@ import org.agrona.collections.LongArrayList;
  * Offsets ascend and are multiples of 8, so each entry stores only its offset within a 512 KiB
  * page, and each page is recorded once with its first entry.
  */
-@OwnedBy(OwnedBy.Role.BUCKET)
 final class EntryOffsetIndex {
     private static final int ALIGNMENT_BITS = 3;
     private static final int PAGE_BITS = Character.SIZE + ALIGNMENT_BITS;
@@ -102,10 +100,25 @@ final class EntryOffsetIndex {
 
     /** Returns the file offset of an entry for which {@link #has} is true. */
     long fileOffset(long logIndex) {
-        int position = positionOf(logIndex);
-        int found = Collections.binarySearch(pageStarts, position);
-        long page = pages.getInt(found >= 0 ? found : -found - 2);
-        return (page << PAGE_BITS) | ((long) pageOffsets[position] << ALIGNMENT_BITS);
+        return fileOffsets(logIndex, logIndex, 1)[0];
+    }
+
+    /** Returns the offsets of the frames from an existing entry up to {@code lastIndex}. */
+    long[] fileOffsets(long logIndex, long lastIndex, int maxCount) {
+        int first = positionOf(logIndex);
+        int last = positionOf(Math.min(lastIndex, endIndex() - 1));
+        int found = Collections.binarySearch(pageStarts, first);
+        int page = found >= 0 ? found : -found - 2;
+        long[] offsets = new long[Math.min(last + 1 - first, maxCount)];
+        for (int i = 0; i < offsets.length; i++) {
+            if (page + 1 < pageStarts.size() && pageStarts.getInt(page + 1) == first + i) {
+                page++;
+            }
+            offsets[i] =
+                    ((long) pages.getInt(page) << PAGE_BITS)
+                            | ((long) pageOffsets[first + i] << ALIGNMENT_BITS);
+        }
+        return offsets;
     }
 
     long heapBytes() {

@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
  * identify the segment, and one scan of that segment locates all its entries.
  *
  * <p>A whole scan would block the bucket thread for seconds. Callers therefore check {@link
- * #isAtHand} first, and the thread advances the scan with {@link #search} between other work. Only
- * one scan runs at a time, because concurrent scans could keep evicting each other.
+ * #isAtHand} first, which starts a {@link SegmentEntryScan}. Only one scan runs at a time, because
+ * concurrent scans could keep evicting each other.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class LogEntryReader implements AutoCloseable {
@@ -37,6 +37,7 @@ final class LogEntryReader implements AutoCloseable {
     private final int bucketId;
     private final BucketFiles files;
     private final ArchiveFrameFetcher archive;
+    private final HistoryThread thread;
     private final long stepBytes;
     private final SegmentLocator locator;
 
@@ -44,7 +45,8 @@ final class LogEntryReader implements AutoCloseable {
     private final Map<Integer, SegmentEntryIndex> segments =
             new LinkedHashMap<>(MAX_SEGMENTS, 0.75f, /* accessOrder= */ true);
 
-    private @Nullable SegmentEntryIndex scanning;
+    /** The scan of a local segment, which is not in {@link #segments} meanwhile. */
+    private @Nullable SegmentEntryScan scan;
 
     /** The background scan of an archived segment, or null. */
     private @Nullable ArchiveScan fetch;
@@ -55,10 +57,12 @@ final class LogEntryReader implements AutoCloseable {
     private record ArchiveScan(
             int partitionId, long logIndex, CompletableFuture<SegmentEntryIndex> result) {}
 
-    LogEntryReader(int bucketId, BucketFiles files, ArchiveFrameFetcher archive) {
+    LogEntryReader(
+            int bucketId, BucketFiles files, ArchiveFrameFetcher archive, HistoryThread thread) {
         this.bucketId = bucketId;
         this.files = files;
         this.archive = archive;
+        this.thread = thread;
         this.locator = new SegmentLocator(bucketId, files);
         this.stepBytes =
                 Math.min(MAX_STEP_BYTES, files.segmentSizeBytes() / SegmentEntryIndex.MIN_STEPS);
@@ -69,18 +73,21 @@ final class LogEntryReader implements AutoCloseable {
         try {
             SegmentEntryIndex segment = knownSegmentWith(partitionId, logIndex, lastSegment);
             if (segment == null) {
-                if (scanning != null) {
-                    return false;
-                }
                 if (mayBeArchived(partitionId, logIndex)) {
                     return isFetched(partitionId, logIndex);
                 }
-                segment = findSegmentWith(partitionId, logIndex, lastSegment);
+                int number = locator.find(partitionId, logIndex, archive.end(), lastSegment);
+                if (scan != null && !segments.containsKey(number)) {
+                    return false;
+                }
+                segment = segment(number, lastSegment);
             }
             if (segment.isNear(endOf(segment, writtenEnd), stepBytes)) {
                 return true;
             }
-            scanning = scanning == null ? segment : scanning;
+            if (scan == null) {
+                startScan(segment, endOf(segment, writtenEnd));
+            }
             return false;
         } catch (UnreachableException _) {
             return false;
@@ -96,7 +103,7 @@ final class LogEntryReader implements AutoCloseable {
     }
 
     /** Starts or polls the background scan of an archived segment. Returns true once it is done. */
-    private boolean isFetched(int partitionId, long logIndex) throws IOException {
+    private boolean isFetched(int partitionId, long logIndex) {
         ArchiveScan last = fetch;
         if (last == null) {
             int end = archive.end();
@@ -128,7 +135,6 @@ final class LogEntryReader implements AutoCloseable {
         hasWarned = false;
         SegmentEntryIndex segment = last.result.resultNow();
         add(segment);
-        readUpTo(segment, Long.MAX_VALUE); // reads nothing, but evicts other segments
         return isForThis || segment.has(partitionId, logIndex);
     }
 
@@ -147,27 +153,57 @@ final class LogEntryReader implements AutoCloseable {
         }
     }
 
-    boolean isSearching() {
-        return scanning != null;
+    private void startScan(SegmentEntryIndex segment, long end) {
+        segments.remove(segment.number());
+        scan = new SegmentEntryScan(segment, end, stepBytes, thread);
+        scan.start();
     }
 
-    /** Advances the current scan by one step. */
-    void search(int lastSegment, long writtenEnd) {
-        SegmentEntryIndex segment = scanning;
-        scanning = null;
-        if (segment == null || !isCurrent(segment, lastSegment)) {
+    /** Starts to scan the next segment, if it is local and sealed, while this segment is sent. */
+    void scanAfter(SegmentEntryIndex segment, int lastSegment) {
+        int next = segment.number() + 1;
+        if (segment.isSuccessorScanned || scan != null || next >= lastSegment) {
             return;
         }
-        long end = endOf(segment, writtenEnd);
+        segment.isSuccessorScanned = true;
         try {
-            readUpTo(segment, segment.stepEnd(Math.min(stepBytes, end - segment.readEnd())));
-            scanning = segment.isNear(end, /* lengthBytes= */ 0) ? null : segment;
+            boolean fitsInCache = segment.heapBytes() < MAX_HEAP_BYTES / 4;
+            if (fitsInCache && next >= archive.end() && !segments.containsKey(next)) {
+                startScan(segment(next, lastSegment), Long.MAX_VALUE);
+            }
         } catch (IOException e) {
-            LOG.debug(
-                    "stopped scanning segment {} for log entries after an I/O error",
-                    segment.number(),
-                    e);
+            LOG.debug("failed to open segment {} ahead of its readers", next, e);
         }
+    }
+
+    boolean isScanning() {
+        return scan != null;
+    }
+
+    /** Takes over the index of a finished scan; returns false if no scan has finished. */
+    boolean collectScan(int lastSegment) {
+        if (scan == null || !scan.isDone()) {
+            return false;
+        }
+        SegmentEntryIndex segment = scan.result();
+        scan = null;
+        if (isCurrent(segment, lastSegment)) {
+            add(segment);
+        } else {
+            segment.closeQuietly();
+        }
+        return true;
+    }
+
+    /** Returns the index of an entry's segment. Quick if {@link #isAtHand} is true. */
+    SegmentEntryIndex segmentWith(int partitionId, long logIndex, int lastSegment, long writtenEnd)
+            throws IOException {
+        SegmentEntryIndex segment = knownSegmentWith(partitionId, logIndex, lastSegment);
+        if (segment == null) {
+            segment = findSegmentWith(partitionId, logIndex, lastSegment);
+        }
+        readUpTo(segment, endOf(segment, writtenEnd));
+        return segment;
     }
 
     private static long endOf(SegmentEntryIndex segment, long writtenEnd) {
@@ -178,7 +214,12 @@ final class LogEntryReader implements AutoCloseable {
     private void readUpTo(SegmentEntryIndex segment, long end) throws IOException {
         segments.put(segment.number(), segment); // marks it as most recently used
         segment.readUpTo(end);
-        while (segments.size() > 1 && heapBytes() > MAX_HEAP_BYTES) {
+        evictOldest();
+    }
+
+    private void evictOldest() {
+        while (segments.size() > MAX_SEGMENTS
+                || (segments.size() > 1 && heapBytes() > MAX_HEAP_BYTES)) {
             evict(segments.values().iterator().next());
         }
     }
@@ -282,43 +323,33 @@ final class LogEntryReader implements AutoCloseable {
         return opened;
     }
 
-    private void add(SegmentEntryIndex segment) throws IOException {
+    private void add(SegmentEntryIndex segment) {
         SegmentEntryIndex known = segments.get(segment.number());
         if (known != null) {
             evict(known); // the segment may have been sealed after its scan
         }
         segments.put(segment.number(), segment);
-        if (segments.size() > MAX_SEGMENTS) {
-            evict(segments.values().iterator().next());
-        }
+        evictOldest();
     }
 
-    private void evict(SegmentEntryIndex segment) throws IOException {
+    private void evict(SegmentEntryIndex segment) {
         segments.remove(segment.number());
-        if (segment.equals(scanning)) {
-            scanning = null;
-        }
-        segment.close();
+        segment.closeQuietly();
     }
 
     @Override
     public void close() throws IOException {
-        scanning = null;
+        if (scan != null) {
+            scan.cancel();
+            scan = null;
+        }
         if (fetch != null) {
-            var _ = fetch.result.thenAccept(LogEntryReader::closeUnread);
+            var _ = fetch.result.thenAccept(SegmentEntryIndex::closeQuietly);
             fetch = null;
         }
         for (SegmentEntryIndex segment : segments.values()) {
             segment.close();
         }
         segments.clear();
-    }
-
-    private static void closeUnread(SegmentEntryIndex segment) {
-        try {
-            segment.close();
-        } catch (IOException e) {
-            LOG.debug("failed to close segment {}", segment.number(), e);
-        }
     }
 }

@@ -48,7 +48,7 @@ public final class ReplicatedLogs implements AutoCloseable {
     private final IntFunction<PartitionLog> logs;
     private final BucketWriter writer;
     private final Collection<PartitionLog> staged;
-    private final LogEntryReader stored;
+    private final HistoryReader history;
     private final FeatureGate features;
     private final Erasures hidden;
     private final Erasures confirmed;
@@ -71,7 +71,7 @@ public final class ReplicatedLogs implements AutoCloseable {
         this.logs = logs;
         this.writer = writer;
         this.staged = staged;
-        this.stored = new LogEntryReader(bucketId, files, archive);
+        this.history = new HistoryReader(bucketId, files, logs, writer, archive);
         this.features = files.features();
         this.losses = new LossMarkers(files.device(), bucketId);
         this.hidden = hidden;
@@ -452,19 +452,19 @@ public final class ReplicatedLogs implements AutoCloseable {
      */
     public List<EncodedEntry> read(int partitionId, long logIndex, int maxBytes)
             throws IOException {
-        List<EncodedEntry> entries =
-                stored.read(
-                        partitionId,
-                        logIndex,
-                        maxBytes,
-                        writer.segments() - 1,
-                        writer.writtenEnd());
+        List<EncodedEntry> entries = history.read(partitionId, logIndex, maxBytes);
         for (EncodedEntry entry : entries) {
             if (entry.kind() == FrameKind.LOST) {
                 log(partitionId).noteLost(entry.logIndex(), entry.lastLogIndex());
             }
         }
         return entries;
+    }
+
+    /** Returns the reader that loads entries for {@link #read} in the background. */
+    @Internal
+    public HistoryReader history() {
+        return history;
     }
 
     /** Returns true if the entry is in a lost run that was read or written since startup. */
@@ -475,25 +475,25 @@ public final class ReplicatedLogs implements AutoCloseable {
 
     /** Returns true if {@link #read} needs no long scan. Otherwise starts an incremental scan. */
     public boolean isAtHand(int partitionId, long logIndex) {
-        return stored.isAtHand(partitionId, logIndex, writer.segments() - 1, writer.writtenEnd());
+        return history.isLocated(partitionId, logIndex);
     }
 
     /** Returns the approximate number of an entry's segment, or -1 for the two newest segments. */
     @Internal
     public int oldSegmentOf(int partitionId, long logIndex) {
         int last = writer.segments() - 1;
-        int segment = stored.segmentOf(partitionId, logIndex, last);
+        int segment = history.segmentOf(partitionId, logIndex);
         return segment < last - 1 ? segment : -1;
     }
 
     /** Returns true if an incremental scan is in progress, which {@link #search} must advance. */
     public boolean isSearching() {
-        return stored.isSearching();
+        return history.isScanning();
     }
 
     /** Advances the incremental scan for entries by a few megabytes. */
     public void search() {
-        stored.search(writer.segments() - 1, writer.writtenEnd());
+        var _ = history.poll();
     }
 
     /** Returns a partition's uncommitted entries in log order. */
@@ -536,7 +536,7 @@ public final class ReplicatedLogs implements AutoCloseable {
 
     /** Closes the cached segment files, because they may have been replaced. */
     void forgetFiles() throws IOException {
-        stored.close();
+        history.reset();
     }
 
     private boolean hasSpace(int lengthBytes, boolean isVote) {
@@ -578,6 +578,6 @@ public final class ReplicatedLogs implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        stored.close();
+        history.close();
     }
 }

@@ -1,6 +1,5 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileWindow;
 import io.sierra.storage.segment.Checkpoint;
@@ -18,10 +17,16 @@ import java.nio.ByteOrder;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** An in-memory index of one segment's entries, by partition and log index. */
-@OwnedBy(OwnedBy.Role.BUCKET)
+/**
+ * An in-memory index of one segment's entries, by partition and log index. Used by one thread at a
+ * time.
+ */
 final class SegmentEntryIndex implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SegmentEntryIndex.class);
+
     /** Read size of a scan. Small, because each cached segment keeps a buffer. */
     private static final int CHUNK_BYTES = 32 * FileWindow.BLOCK_BYTES;
 
@@ -48,6 +53,9 @@ final class SegmentEntryIndex implements AutoCloseable {
 
     /** True if the last scan stopped at the end of the frames or at an unreadable frame. */
     private boolean hasEnded;
+
+    /** Whether the scan of the following segment has been started ahead of its readers. */
+    boolean isSuccessorScanned;
 
     private long heapBytes;
 
@@ -152,27 +160,48 @@ final class SegmentEntryIndex implements AutoCloseable {
         return entries != null && entries.has(logIndex) && (!isSealed || readEnd == Long.MAX_VALUE);
     }
 
+    /** See {@link EntryOffsetIndex#fileOffsets}. Requires {@link #has}. */
+    long[] offsets(int partitionId, long logIndex, long lastIndex, int maxCount) {
+        return entriesOf(partitionId).fileOffsets(logIndex, lastIndex, maxCount);
+    }
+
     /** Reads an entry for which {@link #has} is true. */
     EncodedEntry entry(int partitionId, long logIndex) throws IOException {
+        long offset = entriesOf(partitionId).fileOffset(logIndex);
+        if (entrySearch.lookExactly(offset) != Verdict.VALID) {
+            throw entrySearch.problemAt(offset);
+        }
+        return entryAt(entrySearch.frame());
+    }
+
+    private EntryOffsetIndex entriesOf(int partitionId) {
         EntryOffsetIndex entries = partitions.get(partitionId);
         if (entries == null) {
             throw new IllegalArgumentException(
                     "the segment has no log entry of partition " + partitionId);
         }
-        long offset = entries.fileOffset(logIndex);
-        if (entrySearch.lookExactly(offset) != Verdict.VALID) {
-            throw entrySearch.problemAt(offset);
+        return entries;
+    }
+
+    /** Copies the reader's current entry, without the padding of a run. */
+    static EncodedEntry entryAt(FrameReader frame) {
+        if (frame.kind() == FrameKind.GONE) {
+            return EncodedEntry.ofGone(frame.hole());
         }
-        if (entrySearch.frame().kind() == FrameKind.GONE) {
-            return EncodedEntry.ofGone(entrySearch.frame().hole());
+        if (frame.kind() == FrameKind.LOST) {
+            return EncodedEntry.ofLost(frame.hole());
         }
-        if (entrySearch.frame().kind() == FrameKind.LOST) {
-            return EncodedEntry.ofLost(entrySearch.frame().hole());
-        }
-        int length = entrySearch.frame().storedBytes();
-        ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
-        entrySearch.frame().copyFrame(bytes);
+        ByteBuffer bytes = ByteBuffer.allocate(frame.storedBytes()).order(ByteOrder.LITTLE_ENDIAN);
+        frame.copyFrame(bytes);
         return new EncodedEntry(bytes.array());
+    }
+
+    void closeQuietly() {
+        try {
+            close();
+        } catch (IOException e) {
+            LOG.debug("failed to close segment {}", number, e);
+        }
     }
 
     @Override

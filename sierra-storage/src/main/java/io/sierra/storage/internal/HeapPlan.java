@@ -53,6 +53,7 @@ public final class HeapPlan {
         /** Requests and replies, which are partly outside the heap. */
         CLIENTS(Kind.TRANSIENT, 2),
         REPLICA_MESSAGES(Kind.TRANSIENT, 16, 64 << 20),
+        REPLICA_READ_AHEAD(Kind.TRANSIENT, 32, 64 << 20),
         REMOTE_RESPONSES(Kind.TRANSIENT, 4),
         UNCOMMITTED_PER_PARTITION(Kind.TRANSIENT, 16, 8 << 20),
         EVENTS_PER_FEED_PAGE(Kind.TRANSIENT, 64, 2 << 20),

@@ -3,6 +3,8 @@ package io.sierra.storage.segment;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.io.internal.FrameLayout;
 import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
@@ -19,7 +21,15 @@ public final class EncodedEntry {
 
     private static final SegmentId PLACEHOLDER_SEGMENT = new SegmentId(0, 0);
 
-    private final ByteBuffer frame;
+    private static final VarHandle SHORT =
+            MethodHandles.byteArrayViewVarHandle(short[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final VarHandle INT =
+            MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final VarHandle LONG =
+            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+
+    private final byte[] frame;
+    private final FrameKind kind;
 
     /**
      * Wraps an encoded frame, taking ownership of the array.
@@ -27,17 +37,21 @@ public final class EncodedEntry {
      * @throws IllegalArgumentException if the bytes are not a log entry
      */
     public EncodedEntry(byte[] frame) {
-        this.frame = ByteBuffer.wrap(frame).order(ByteOrder.LITTLE_ENDIAN);
+        this.frame = frame;
         boolean isFrame =
                 frame.length >= FrameLayout.HEADER_LENGTH
-                        && this.frame.getInt(FrameLayout.MAGIC_OFFSET) == FrameLayout.MAGIC
+                        && (int) INT.get(frame, FrameLayout.MAGIC_OFFSET) == FrameLayout.MAGIC
                         && frame.length
-                                == FrameLayout.align(this.frame.getInt(FrameLayout.LENGTH_OFFSET));
+                                == FrameLayout.align(
+                                        (int) INT.get(frame, FrameLayout.LENGTH_OFFSET));
         FrameKind kind =
-                isFrame ? FrameKind.ofCode(this.frame.getShort(FrameLayout.KIND_OFFSET)) : null;
+                isFrame
+                        ? FrameKind.ofCode((short) SHORT.get(frame, FrameLayout.KIND_OFFSET))
+                        : null;
         if (kind == null || !kind.isLogEntry()) {
             throw new IllegalArgumentException("invalid log entry of " + frame.length + " bytes");
         }
+        this.kind = kind;
     }
 
     /** Copies the frame that lies between {@code start} and the buffer's position. */
@@ -96,63 +110,60 @@ public final class EncodedEntry {
     @Internal
     public EncodedEntry withVersionCheck() {
         EncodedEntry copy = new EncodedEntry(frame().clone());
-        copy.frame.putLong(FrameLayout.DURABLE_END_OFFSET, VERSION_CHECK);
+        LONG.set(copy.frame, FrameLayout.DURABLE_END_OFFSET, VERSION_CHECK);
         return copy;
     }
 
     /** Returns true if the sender has lost events, whose stream versions it may not know. */
     @Internal
     public boolean mayReuseVersions() {
-        return frame.getLong(FrameLayout.DURABLE_END_OFFSET) == VERSION_CHECK;
+        return (long) LONG.get(frame, FrameLayout.DURABLE_END_OFFSET) == VERSION_CHECK;
     }
 
     /** Returns the frame's bytes, including alignment padding. Callers must not modify them. */
     public byte[] frame() {
-        return frame.array();
+        return frame;
     }
 
     public int lengthBytes() {
-        return frame.capacity();
+        return frame.length;
     }
 
     public FrameKind kind() {
-        FrameKind kind = FrameKind.ofCode(frame.getShort(FrameLayout.KIND_OFFSET));
-        if (kind == null) {
-            throw new IllegalStateException(
-                    "the log entry has an unknown frame kind: its buffer was modified after"
-                            + " validation");
-        }
         return kind;
     }
 
     public int partitionId() {
-        return Short.toUnsignedInt(frame.getShort(FrameLayout.PARTITION_ID_OFFSET));
+        return Short.toUnsignedInt((short) SHORT.get(frame, FrameLayout.PARTITION_ID_OFFSET));
     }
 
     /** Returns the 1-based log index. */
     public long logIndex() {
-        return frame.getLong(FrameLayout.LOG_INDEX_OFFSET);
+        return (long) LONG.get(frame, FrameLayout.LOG_INDEX_OFFSET);
     }
 
     /** Returns the last log index that this frame covers; a lost or expired range has several. */
     public long lastLogIndex() {
-        return kind().isHole() ? frame.getLong(FrameLayout.TRANSACTION_ID_OFFSET) : logIndex();
+        return kind().isHole()
+                ? (long) LONG.get(frame, FrameLayout.TRANSACTION_ID_OFFSET)
+                : logIndex();
     }
 
     /** Returns the term of the leader that created the entry. */
     public long term() {
-        return frame.getLong(FrameLayout.TERM_OFFSET);
+        return (long) LONG.get(frame, FrameLayout.TERM_OFFSET);
     }
 
     /** Returns the sequence of the entry's first event, or the next sequence if it has none. */
     public long firstSequence() {
-        return frame.getLong(FrameLayout.FIRST_SEQUENCE_OFFSET);
+        return (long) LONG.get(frame, FrameLayout.FIRST_SEQUENCE_OFFSET);
     }
 
     /** Returns a read-only view of the frame's body. */
     public ByteBuffer body() {
-        int length = frame.getInt(FrameLayout.LENGTH_OFFSET) - FrameLayout.HEADER_LENGTH;
-        return frame.slice(FrameLayout.HEADER_LENGTH, length)
+        int length = (int) INT.get(frame, FrameLayout.LENGTH_OFFSET) - FrameLayout.HEADER_LENGTH;
+        return ByteBuffer.wrap(frame)
+                .slice(FrameLayout.HEADER_LENGTH, length)
                 .asReadOnlyBuffer()
                 .order(ByteOrder.LITTLE_ENDIAN);
     }

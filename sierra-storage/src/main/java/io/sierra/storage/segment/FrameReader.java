@@ -539,7 +539,9 @@ public final class FrameReader {
     /** Copies the stored frame to {@code target}, without its alignment padding. */
     public void copyFrame(ByteBuffer target) {
         requireVerifiedBody();
-        copy(frame, (int) lengthBytes(), target);
+        int end = target.position() + (int) lengthBytes();
+        copy(frame, (int) Math.min(lengthBytes(), data.byteSize() - frame), target);
+        FrameEncoder.putZeros(target, end); // a packed file omits a frame's trailing zeros
     }
 
     /** Returns a view of the verified frame, without the zeros that replace removed data. */

@@ -1,0 +1,46 @@
+package io.sierra.cluster.replica;
+
+import io.sierra.cluster.partition.Message;
+import io.sierra.storage.concurrent.OwnedBy;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.agrona.collections.Int2IntCounterMap;
+
+/**
+ * Holds back received history, so that live appends overtake it. An entry is history if the leader
+ * has already committed it. The messages of one partition keep their order, because the replica
+ * would reject a message that overtakes earlier entries.
+ */
+@OwnedBy(OwnedBy.Role.BUCKET)
+final class HistoryQueue {
+    private final Queue<Received> messages = new ArrayDeque<>();
+    private final Int2IntCounterMap countsByPartition = new Int2IntCounterMap(0);
+
+    record Received(int node, MessageCodec.Envelope envelope, int lengthBytes) {}
+
+    /** Returns true if the message has history, or follows queued history of its partition. */
+    boolean mustQueue(MessageCodec.Envelope envelope) {
+        return hasHistory(envelope.message()) || countsByPartition.get(envelope.partitionId()) > 0;
+    }
+
+    private static boolean hasHistory(Message message) {
+        return message instanceof Message.Append append
+                && !append.entries().isEmpty()
+                && append.previous().index() + append.entries().size() <= append.watermark();
+    }
+
+    void add(Received message) {
+        messages.add(message);
+        countsByPartition.incrementAndGet(message.envelope.partitionId());
+    }
+
+    Received remove() {
+        Received first = messages.remove();
+        countsByPartition.decrementAndGet(first.envelope.partitionId());
+        return first;
+    }
+
+    boolean isEmpty() {
+        return messages.isEmpty();
+    }
+}

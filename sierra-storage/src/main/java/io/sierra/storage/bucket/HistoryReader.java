@@ -1,0 +1,209 @@
+package io.sierra.storage.bucket;
+
+import io.sierra.protocol.internal.Internal;
+import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.io.internal.FrameLayout;
+import io.sierra.storage.segment.EncodedEntry;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.IntFunction;
+
+/**
+ * Reads committed entries ahead of the replicas that need them, so that the bucket thread sends
+ * history from memory. A {@link SegmentEntryScan} locates the entries, and an {@link
+ * EntryBatchLoader} reads them, both on other threads.
+ */
+@Internal
+@OwnedBy(OwnedBy.Role.BUCKET)
+public final class HistoryReader {
+    private static final int MIN_BATCH_BYTES = 32 << 10;
+    private static final int MAX_BATCH_BYTES = 256 << 10;
+    private static final int MAX_JOB_BYTES = 512 << 10;
+
+    private final IntFunction<PartitionLog> logs;
+    private final BucketWriter writer;
+    private final ArchiveFrameFetcher archive;
+    private final HistoryThread thread = new HistoryThread();
+    private final LogEntryReader stored;
+    private final EntryBatchCache cache = new EntryBatchCache();
+    private final Set<Position> requested = new HashSet<>();
+    private final EntryBatchLoader localLoader;
+
+    /** Separate from {@link #localLoader}, because cold storage may hang. */
+    private final EntryBatchLoader coldLoader;
+
+    /** The limit of the cache, which the newest batches may exceed. */
+    private long maxBytes = MAX_BATCH_BYTES;
+
+    private record Position(int partitionId, long logIndex) {}
+
+    HistoryReader(
+            int bucketId,
+            BucketFiles files,
+            IntFunction<PartitionLog> logs,
+            BucketWriter writer,
+            ArchiveFrameFetcher archive) {
+        this.logs = logs;
+        this.writer = writer;
+        this.archive = archive;
+        this.stored = new LogEntryReader(bucketId, files, archive, thread);
+        this.localLoader =
+                new EntryBatchLoader(archive::cursor, thread, thread::signalResult, MAX_JOB_BYTES);
+        this.coldLoader =
+                new EntryBatchLoader(
+                        archive::cursor, archive.executor(), thread::signalResult, MAX_JOB_BYTES);
+    }
+
+    /**
+     * Gives this reader its thread. Without a thread, {@link #poll} reads in short steps.
+     *
+     * @param cacheBytes the limit for entries that wait in memory
+     * @param wakeUp called on another thread when {@link #poll} has a result
+     */
+    public void start(long cacheBytes, Runnable wakeUp) {
+        maxBytes = cacheBytes;
+        thread.start(wakeUp);
+    }
+
+    /**
+     * Returns true if the entry is in memory, or is uncommitted and needs no scan. Otherwise starts
+     * to read the entry; ask again after {@link #poll} has returned true, or at the next heartbeat.
+     */
+    public boolean isLoaded(int partitionId, long logIndex) {
+        if (cache.find(partitionId, logIndex) != null) {
+            return true;
+        }
+        if (requested.contains(new Position(partitionId, logIndex))
+                || !isLocated(partitionId, logIndex)) {
+            return false;
+        }
+        return !isCommitted(partitionId, logIndex) || !request(partitionId, logIndex);
+    }
+
+    boolean isLocated(int partitionId, long logIndex) {
+        return stored.isAtHand(partitionId, logIndex, lastSegment(), writer.writtenEnd());
+    }
+
+    /** Requests the batch that starts at a located entry; returns false if the entry is missing. */
+    private boolean request(int partitionId, long logIndex) {
+        SegmentEntryIndex segment;
+        try {
+            segment = stored.segmentWith(partitionId, logIndex, lastSegment(), writer.writtenEnd());
+        } catch (IOException _) {
+            return false; // read() reports the error
+        }
+        if (!segment.has(partitionId, logIndex)) {
+            return false;
+        }
+        long equalPart = maxBytes / 2 / (cache.size() + requested.size() + 1);
+        int bytes = Math.clamp(equalPart, MIN_BATCH_BYTES, MAX_BATCH_BYTES);
+        long[] offsets =
+                segment.offsets(
+                        partitionId,
+                        logIndex,
+                        logs.apply(partitionId).confirmedLogIndex(),
+                        bytes / FrameLayout.HEADER_LENGTH);
+        EntryBatchLoader loader = archive.areIn(segment.number()) ? coldLoader : localLoader;
+        loader.add(
+                new EntryBatchLoader.Request(
+                        partitionId, logIndex, segment.number(), offsets, bytes));
+        requested.add(new Position(partitionId, logIndex));
+        stored.scanAfter(segment, lastSegment());
+        return true;
+    }
+
+    /** Collects the finished reads; returns true if {@link #isLoaded} may have a new answer. */
+    public boolean poll() {
+        if (thread.needsOwner()) {
+            thread.runNext();
+        }
+        boolean hasScanned = stored.collectScan(lastSegment());
+        List<EntryBatch> local = localLoader.collect();
+        List<EntryBatch> cold = coldLoader.collect();
+        if (local.isEmpty() && cold.isEmpty()) {
+            return hasScanned;
+        }
+        cache.evictOldest(maxBytes); // first, so that each batch can be sent before its eviction
+        local.forEach(this::onLoaded);
+        cold.forEach(this::onLoaded);
+        return true;
+    }
+
+    private void onLoaded(EntryBatch batch) {
+        requested.remove(new Position(batch.partitionId(), batch.firstIndex()));
+        cache.add(batch);
+    }
+
+    /** Returns true if this reader has no thread, and waits for {@link #poll}. */
+    public boolean needsPoll() {
+        return thread.needsOwner();
+    }
+
+    boolean isScanning() {
+        return stored.isScanning();
+    }
+
+    /** Frees the entries that no replica has asked for since the last call. */
+    public void evictUnused() {
+        cache.evictUnused();
+    }
+
+    /** Returns loaded entries. Reads other entries from the file, which also reports any error. */
+    List<EncodedEntry> read(int partitionId, long logIndex, int lengthBytes) throws IOException {
+        EntryBatch batch = cache.find(partitionId, logIndex);
+        if (batch == null || batch.entries().isEmpty()) {
+            cache.evict(partitionId, logIndex);
+            return stored.read(
+                    partitionId, logIndex, lengthBytes, lastSegment(), writer.writtenEnd());
+        }
+        List<EncodedEntry> entries = batch.from(logIndex, lengthBytes);
+        if (lengthBytes > 0) { // not a probe or the lookup of a term
+            EncodedEntry last = entries.getLast();
+            // A lost run is read repeatedly, while the leader asks other replicas for its events.
+            if (last.lastLogIndex() == batch.lastIndex()
+                    && !logs.apply(partitionId).hasLostRuns()) {
+                cache.evict(partitionId, logIndex);
+            }
+            readAhead(partitionId, batch.lastIndex() + 1);
+        }
+        return entries;
+    }
+
+    private void readAhead(int partitionId, long logIndex) {
+        if (isCommitted(partitionId, logIndex) && cache.lengthBytes() < maxBytes / 2) {
+            var _ = isLoaded(partitionId, logIndex);
+        }
+    }
+
+    /** See {@link LogEntryReader#segmentOf}. */
+    int segmentOf(int partitionId, long logIndex) {
+        return stored.segmentOf(partitionId, logIndex, lastSegment());
+    }
+
+    private boolean isCommitted(int partitionId, long logIndex) {
+        return logIndex <= logs.apply(partitionId).confirmedLogIndex();
+    }
+
+    private int lastSegment() {
+        return writer.segments() - 1;
+    }
+
+    /** Discards all entries and closes all files, because segments may have been replaced. */
+    void reset() throws IOException {
+        localLoader.cancel();
+        coldLoader.cancel();
+        requested.clear();
+        cache.clear();
+        stored.close();
+    }
+
+    void close() throws IOException {
+        try {
+            reset();
+        } finally {
+            thread.drain();
+        }
+    }
+}
