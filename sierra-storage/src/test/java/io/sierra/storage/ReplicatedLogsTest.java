@@ -389,6 +389,15 @@ final class ReplicatedLogsTest {
     }
 
     @Test
+    void scanThatNoReplicaAwaits_yieldsToAnotherSegment() throws IOException {
+        fillSegments(6);
+        load(leader, 1);
+        assertThat(leader.logs().isSearching()).as("scans the second segment").isTrue();
+
+        assertThat(search(leader, leader.bucket().lastLogIndex(PARTITION) - 10)).isLessThan(11);
+    }
+
+    @Test
     void historyThatNoReplicaTakes_isEvicted() throws IOException {
         fillSegments(2);
         HistoryReader history = leader.logs().history();

@@ -3,6 +3,7 @@ package io.sierra.cluster.replica;
 import io.sierra.cluster.partition.Message;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 import org.agrona.collections.Int2IntCounterMap;
 
@@ -18,15 +19,25 @@ final class HistoryQueue {
 
     record Received(int node, MessageCodec.Envelope envelope, int lengthBytes) {}
 
-    /** Returns true if the message has history, or follows queued history of its partition. */
+    /** Returns true if the message has history, or is a heartbeat that follows queued history. */
     boolean mustQueue(MessageCodec.Envelope envelope) {
-        return hasHistory(envelope.message()) || countsByPartition.get(envelope.partitionId()) > 0;
+        if (!(envelope.message() instanceof Message.Append append)) {
+            return false;
+        }
+        return append.entries().isEmpty()
+                ? countsByPartition.get(envelope.partitionId()) > 0
+                : append.previous().index() + append.entries().size() <= append.watermark();
     }
 
-    private static boolean hasHistory(Message message) {
-        return message instanceof Message.Append append
-                && !append.entries().isEmpty()
-                && append.previous().index() + append.entries().size() <= append.watermark();
+    /** Removes the messages of a partition, because a live message must follow them. */
+    List<Received> removeAll(int partitionId) {
+        if (countsByPartition.remove(partitionId) == 0) {
+            return List.of();
+        }
+        List<Received> removed =
+                messages.stream().filter(it -> it.envelope.partitionId() == partitionId).toList();
+        messages.removeIf(it -> it.envelope.partitionId() == partitionId);
+        return removed;
     }
 
     void add(Received message) {

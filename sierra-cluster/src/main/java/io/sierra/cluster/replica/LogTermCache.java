@@ -2,6 +2,8 @@ package io.sierra.cluster.replica;
 
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 
 /**
@@ -10,18 +12,23 @@ import java.util.List;
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class LogTermCache {
-    /** Maximum number of cached terms; the oldest are evicted. */
+    /** Maximum number of cached terms. */
     private static final int MAX_TERMS = 64;
 
     /** The known index range of each term, in log order. */
     private final List<TermRange> ranges = new ArrayList<>();
 
+    /** Counts the calls of {@link #note}. */
+    private long notes;
+
     private static final class TermRange {
         final long term;
         long first;
         long last;
+        long notedAt;
 
-        TermRange(long term, long index) {
+        TermRange(long term, long index, long notedAt) {
+            this.notedAt = notedAt;
             this.term = term;
             this.first = index;
             this.last = index;
@@ -52,11 +59,15 @@ final class LogTermCache {
             TermRange range = ranges.get(after - 1);
             range.first = Math.min(range.first, index);
             range.last = Math.max(range.last, index);
+            range.notedAt = ++notes;
             return;
         }
-        ranges.add(after, new TermRange(term, index));
+        ranges.add(after, new TermRange(term, index, ++notes));
         if (ranges.size() > MAX_TERMS) {
-            ranges.removeFirst();
+            // Copies need the old terms that they have just read, and appends need the newest
+            // terms.
+            List<TermRange> older = ranges.subList(0, MAX_TERMS / 2);
+            older.remove(Collections.min(older, Comparator.comparingLong(range -> range.notedAt)));
         }
     }
 

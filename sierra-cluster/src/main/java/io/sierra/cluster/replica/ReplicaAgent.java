@@ -194,12 +194,18 @@ public final class ReplicaAgent implements Runnable {
             messageBytes.addAndGet(lengthBytes);
             history.add(new HistoryQueue.Received(node, envelope, lengthBytes));
         } else {
+            history.removeAll(envelope.partitionId()).forEach(this::onHistory);
             batchBytes += lengthBytes;
             hasLiveInput |=
                     !(envelope.message() instanceof Message.Append append
                             && append.entries().isEmpty());
             onMessage(node, envelope);
         }
+    }
+
+    private void onHistory(HistoryQueue.Received message) {
+        messageBytes.addAndGet(-message.lengthBytes());
+        onMessage(message.node(), message.envelope());
     }
 
     private void onMessage(int node, MessageCodec.Envelope envelope) {
@@ -213,7 +219,12 @@ public final class ReplicaAgent implements Runnable {
 
     /** Handles a node that appears to be down. */
     public void onNodeGone(int node) {
-        mailbox.execute(() -> forEachReplica(replica -> replica.onNodeGone(clock.time(), node)));
+        mailbox.execute(() -> {
+            while (!history.isEmpty()) { // or the node would seem to be heard again
+                onHistory(history.remove());
+            }
+            forEachReplica(replica -> replica.onNodeGone(clock.time(), node));
+        });
     }
 
     void onLeftOut(int partitionId, long configurationIndex) {
@@ -470,9 +481,8 @@ public final class ReplicaAgent implements Runnable {
         long bytes = 0;
         while (!history.isEmpty() && bytes < historyLimit()) {
             HistoryQueue.Received next = history.remove();
-            messageBytes.addAndGet(-next.lengthBytes());
             bytes += next.lengthBytes();
-            onMessage(next.node(), next.envelope());
+            onHistory(next);
             messages += 1 + runTasks();
         }
         return messages;

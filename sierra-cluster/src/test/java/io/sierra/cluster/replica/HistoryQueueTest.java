@@ -47,4 +47,17 @@ final class HistoryQueueTest {
         assertThat(queue.remove()).isSameAs(history);
         assertThat(queue.mustQueue(append(0, List.of(), 1))).isFalse();
     }
+
+    @Test
+    void liveEntry_takesItsPartitionsHistoryOutOfTheQueue() {
+        HistoryQueue.Received other = new HistoryQueue.Received(0, append(1, FIRST_ENTRY, 1), 100);
+        HistoryQueue.Received own = new HistoryQueue.Received(0, append(0, FIRST_ENTRY, 1), 100);
+        queue.add(other);
+        queue.add(own);
+
+        assertThat(queue.mustQueue(append(0, FIRST_ENTRY, 0))).isFalse();
+        assertThat(queue.removeAll(0)).containsExactly(own);
+        assertThat(queue.remove()).isSameAs(other);
+        assertThat(queue.isEmpty()).isTrue();
+    }
 }

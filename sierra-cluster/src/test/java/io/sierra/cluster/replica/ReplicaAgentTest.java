@@ -19,6 +19,8 @@ import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.segment.EncodedEntry;
+import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -26,6 +28,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -115,6 +118,34 @@ final class ReplicaAgentTest {
         disk.setUsableBytes(1 << 30);
         doWork();
         assertThat(sent).containsExactly(new Message.Promise(TERM, TERM, new LogPoint(0, 0)));
+    }
+
+    @Test
+    void queuedHistory_doesNotHideThatItsSenderIsDown() throws IOException {
+        try (EventStore leader = EventStore.openReplica(new MemoryDevice(), OPTIONS)) {
+            EncodedEntry start =
+                    Objects.requireNonNull(
+                            leader.bucket(0)
+                                    .replicatedLogs()
+                                    .add(0, FrameKind.TERM_START, TERM, new byte[0]));
+            receive(
+                    new Message.Append(
+                            TERM,
+                            new Message.Round(1, 1),
+                            new LogPoint(0, 0),
+                            List.of(new ReplicatedEntry(start)),
+                            /* watermark= */ 1));
+        }
+        agent.onNodeGone(OTHER.node());
+        doWork();
+
+        receive(new Message.Probe(/* term= */ 0, /* handOver= */ false));
+        doWork();
+
+        assertThat(sent)
+                .contains(
+                        new Message.ProbeOk(
+                                0, TERM, new LogPoint(TERM, 1), /* leaderAlive= */ false));
     }
 
     @Test

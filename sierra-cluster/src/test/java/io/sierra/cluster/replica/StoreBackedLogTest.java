@@ -125,7 +125,10 @@ final class StoreBackedLogTest {
                             1); // files that are already open keep failing
             if (asksForTerm) {
                 assertThat(log.isTermAtHand(2)).isFalse();
-                awaitAtHand(bucket, log); // the background read has failed
+                while (!bucket.replicatedLogs().history().poll()) { // until the read has failed
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+                }
+                assertThat(log.isAtHand(2)).isFalse();
                 assertThat(log.isTermAtHand(2)).isFalse();
             } else {
                 assertThat(log.entriesFrom(2)).isEmpty();

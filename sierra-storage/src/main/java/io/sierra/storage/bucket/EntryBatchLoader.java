@@ -6,6 +6,7 @@ import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.io.SlowPages;
 import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.segment.EncodedEntry;
+import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -14,6 +15,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,7 +32,7 @@ final class EntryBatchLoader {
     private final Supplier<FrameCursor> cursors;
     private final Executor executor;
     private final Runnable onResult;
-    private final long maxJobBytes;
+    private final LongSupplier maxJobBytes;
 
     /** The requests whose batches have not been collected, oldest first. */
     private final Deque<Request> requests = new ArrayDeque<>();
@@ -42,7 +44,10 @@ final class EntryBatchLoader {
     record Request(int partitionId, long firstIndex, int segment, long[] offsets, int maxBytes) {}
 
     EntryBatchLoader(
-            Supplier<FrameCursor> cursors, Executor executor, Runnable onResult, long maxJobBytes) {
+            Supplier<FrameCursor> cursors,
+            Executor executor,
+            Runnable onResult,
+            LongSupplier maxJobBytes) {
         this.cursors = cursors;
         this.executor = executor;
         this.onResult = onResult;
@@ -77,21 +82,22 @@ final class EntryBatchLoader {
     private void startJob() {
         if (job == null && !requests.isEmpty()) {
             List<Request> waiting = List.copyOf(requests);
-            job = CompletableFuture.supplyAsync(() -> loadFirst(waiting), executor);
+            long maxBytes = maxJobBytes.getAsLong();
+            job = CompletableFuture.supplyAsync(() -> loadUpTo(maxBytes, waiting), executor);
             var _ = job.whenComplete((_, _) -> onResult.run());
         }
     }
 
     // ---- On the executor's thread
 
-    private List<EntryBatch> loadFirst(List<Request> waiting) {
+    private List<EntryBatch> loadUpTo(long maxBytes, List<Request> waiting) {
         List<EntryBatch> batches = new ArrayList<>();
         long bytes = 0;
         do {
             EntryBatch batch = load(waiting.get(batches.size()));
             batches.add(batch);
             bytes += batch.lengthBytes();
-        } while (batches.size() < waiting.size() && bytes < maxJobBytes);
+        } while (batches.size() < waiting.size() && bytes < maxBytes);
         return batches;
     }
 
@@ -110,10 +116,13 @@ final class EntryBatchLoader {
         List<EncodedEntry> entries = new ArrayList<>();
         long bytes = 0;
         long next = request.firstIndex;
-        for (int i = 0; i < request.offsets.length && bytes < request.maxBytes; i++) {
+        for (long offset : request.offsets) {
+            // A lost run is sent together with the next entry (rule L3).
+            if (bytes >= request.maxBytes && entries.getLast().kind() != FrameKind.LOST) {
+                break;
+            }
             FrameReader frame =
-                    cursor.moveToUnlessGone(
-                            FrameLocation.pack(request.segment, request.offsets[i]));
+                    cursor.moveToUnlessGone(FrameLocation.pack(request.segment, offset));
             if (frame == null || !holds(frame, request.partitionId, next)) {
                 break; // compaction has merged frames since the segment was scanned
             }

@@ -35,7 +35,7 @@ public final class HistoryReader {
     private final EntryBatchLoader coldLoader;
 
     /** The limit of the cache, which the newest batches may exceed. */
-    private long maxBytes = MAX_BATCH_BYTES;
+    private long maxCacheBytes = MAX_BATCH_BYTES;
 
     private record Position(int partitionId, long logIndex) {}
 
@@ -50,10 +50,10 @@ public final class HistoryReader {
         this.archive = archive;
         this.stored = new LogEntryReader(bucketId, files, archive, thread);
         this.localLoader =
-                new EntryBatchLoader(archive::cursor, thread, thread::signalResult, MAX_JOB_BYTES);
+                new EntryBatchLoader(archive::cursor, thread, thread::signalResult, this::jobBytes);
         this.coldLoader =
                 new EntryBatchLoader(
-                        archive::cursor, archive.executor(), thread::signalResult, MAX_JOB_BYTES);
+                        archive::cursor, archive.executor(), thread::signalResult, this::jobBytes);
     }
 
     /**
@@ -63,17 +63,19 @@ public final class HistoryReader {
      * @param wakeUp called on another thread when {@link #poll} has a result
      */
     public void start(long cacheBytes, Runnable wakeUp) {
-        maxBytes = cacheBytes;
+        maxCacheBytes = cacheBytes;
         thread.start(wakeUp);
     }
 
     /**
-     * Returns true if the entry is in memory, or is uncommitted and needs no scan. Otherwise starts
-     * to read the entry; ask again after {@link #poll} has returned true, or at the next heartbeat.
+     * Returns true if the entry is in memory, or is uncommitted or unreadable and needs no scan.
+     * Otherwise starts to read the entry; ask again after {@link #poll} has returned true, or at
+     * the next heartbeat.
      */
     public boolean isLoaded(int partitionId, long logIndex) {
-        if (cache.find(partitionId, logIndex) != null) {
-            return true;
+        EntryBatch batch = cache.find(partitionId, logIndex);
+        if (batch != null) {
+            return !batch.entries().isEmpty() || isLocated(partitionId, logIndex);
         }
         if (requested.contains(new Position(partitionId, logIndex))
                 || !isLocated(partitionId, logIndex)) {
@@ -83,7 +85,7 @@ public final class HistoryReader {
     }
 
     boolean isLocated(int partitionId, long logIndex) {
-        return stored.isAtHand(partitionId, logIndex, lastSegment(), writer.writtenEnd());
+        return stored.isLocated(partitionId, logIndex, lastSegment(), writer.writtenEnd());
     }
 
     /** Requests the batch that starts at a located entry; returns false if the entry is missing. */
@@ -97,7 +99,7 @@ public final class HistoryReader {
         if (!segment.has(partitionId, logIndex)) {
             return false;
         }
-        long equalPart = maxBytes / 2 / (cache.size() + requested.size() + 1);
+        long equalPart = maxCacheBytes / 2 / (cache.size() + requested.size() + 1);
         int bytes = Math.clamp(equalPart, MIN_BATCH_BYTES, MAX_BATCH_BYTES);
         long[] offsets =
                 segment.offsets(
@@ -125,9 +127,13 @@ public final class HistoryReader {
         if (local.isEmpty() && cold.isEmpty()) {
             return hasScanned;
         }
-        cache.evictOldest(maxBytes); // first, so that each batch can be sent before its eviction
+        cache.evictOldest(
+                maxCacheBytes); // first, so that each batch can be sent before its eviction
         local.forEach(this::onLoaded);
         cold.forEach(this::onLoaded);
+        if (cold.stream().anyMatch(batch -> batch.entries().isEmpty())) {
+            stored.evictArchived(); // a background scan must first show that cold storage responds
+        }
         return true;
     }
 
@@ -151,15 +157,14 @@ public final class HistoryReader {
     }
 
     /** Returns loaded entries. Reads other entries from the file, which also reports any error. */
-    List<EncodedEntry> read(int partitionId, long logIndex, int lengthBytes) throws IOException {
+    List<EncodedEntry> read(int partitionId, long logIndex, int maxBytes) throws IOException {
         EntryBatch batch = cache.find(partitionId, logIndex);
         if (batch == null || batch.entries().isEmpty()) {
             cache.evict(partitionId, logIndex);
-            return stored.read(
-                    partitionId, logIndex, lengthBytes, lastSegment(), writer.writtenEnd());
+            return stored.read(partitionId, logIndex, maxBytes, lastSegment(), writer.writtenEnd());
         }
-        List<EncodedEntry> entries = batch.from(logIndex, lengthBytes);
-        if (lengthBytes > 0) { // not a probe or the lookup of a term
+        List<EncodedEntry> entries = batch.from(logIndex, maxBytes);
+        if (maxBytes > 0) { // not a probe or the lookup of a term
             EncodedEntry last = entries.getLast();
             // A lost run is read repeatedly, while the leader asks other replicas for its events.
             if (last.lastLogIndex() == batch.lastIndex()
@@ -172,7 +177,7 @@ public final class HistoryReader {
     }
 
     private void readAhead(int partitionId, long logIndex) {
-        if (isCommitted(partitionId, logIndex) && cache.lengthBytes() < maxBytes / 2) {
+        if (isCommitted(partitionId, logIndex) && cache.lengthBytes() < maxCacheBytes / 2) {
             var _ = isLoaded(partitionId, logIndex);
         }
     }
@@ -180,6 +185,10 @@ public final class HistoryReader {
     /** See {@link LogEntryReader#segmentOf}. */
     int segmentOf(int partitionId, long logIndex) {
         return stored.segmentOf(partitionId, logIndex, lastSegment());
+    }
+
+    private long jobBytes() {
+        return Math.min(MAX_JOB_BYTES, maxCacheBytes / 2);
     }
 
     private boolean isCommitted(int partitionId, long logIndex) {

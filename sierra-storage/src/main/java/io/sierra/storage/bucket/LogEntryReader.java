@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * identify the segment, and one scan of that segment locates all its entries.
  *
  * <p>A whole scan would block the bucket thread for seconds. Callers therefore check {@link
- * #isAtHand} first, which starts a {@link SegmentEntryScan}. Only one scan runs at a time, because
+ * #isLocated} first, which starts a {@link SegmentEntryScan}. Only one scan runs at a time, because
  * concurrent scans could keep evicting each other.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
@@ -48,6 +48,9 @@ final class LogEntryReader implements AutoCloseable {
     /** The scan of a local segment, which is not in {@link #segments} meanwhile. */
     private @Nullable SegmentEntryScan scan;
 
+    /** True while no replica waits for {@link #scan}. */
+    private boolean isScanningAhead;
+
     /** The background scan of an archived segment, or null. */
     private @Nullable ArchiveScan fetch;
 
@@ -69,7 +72,7 @@ final class LogEntryReader implements AutoCloseable {
     }
 
     /** Returns true if {@link #read} needs no long scan. Otherwise starts a scan if none runs. */
-    boolean isAtHand(int partitionId, long logIndex, int lastSegment, long writtenEnd) {
+    boolean isLocated(int partitionId, long logIndex, int lastSegment, long writtenEnd) {
         try {
             SegmentEntryIndex segment = knownSegmentWith(partitionId, logIndex, lastSegment);
             if (segment == null) {
@@ -77,7 +80,7 @@ final class LogEntryReader implements AutoCloseable {
                     return isFetched(partitionId, logIndex);
                 }
                 int number = locator.find(partitionId, logIndex, archive.end(), lastSegment);
-                if (scan != null && !segments.containsKey(number)) {
+                if (!segments.containsKey(number) && !claimScan(number)) {
                     return false;
                 }
                 segment = segment(number, lastSegment);
@@ -85,7 +88,7 @@ final class LogEntryReader implements AutoCloseable {
             if (segment.isNear(endOf(segment, writtenEnd), stepBytes)) {
                 return true;
             }
-            if (scan == null) {
+            if (claimScan(segment.number())) {
                 startScan(segment, endOf(segment, writtenEnd));
             }
             return false;
@@ -153,6 +156,16 @@ final class LogEntryReader implements AutoCloseable {
         }
     }
 
+    /** Returns true if a scan can start. Cancels another segment's scan that no replica awaits. */
+    private boolean claimScan(int number) {
+        if (scan != null && isScanningAhead && scan.segmentNumber() != number) {
+            scan.cancel();
+            scan = null;
+        }
+        isScanningAhead = false;
+        return scan == null;
+    }
+
     private void startScan(SegmentEntryIndex segment, long end) {
         segments.remove(segment.number());
         scan = new SegmentEntryScan(segment, end, stepBytes, thread);
@@ -162,14 +175,15 @@ final class LogEntryReader implements AutoCloseable {
     /** Starts to scan the next segment, if it is local and sealed, while this segment is sent. */
     void scanAfter(SegmentEntryIndex segment, int lastSegment) {
         int next = segment.number() + 1;
-        if (segment.isSuccessorScanned || scan != null || next >= lastSegment) {
+        if (segment.isSuccessorChecked || scan != null || next >= lastSegment) {
             return;
         }
-        segment.isSuccessorScanned = true;
+        segment.isSuccessorChecked = true;
         try {
             boolean fitsInCache = segment.heapBytes() < MAX_HEAP_BYTES / 4;
             if (fitsInCache && next >= archive.end() && !segments.containsKey(next)) {
                 startScan(segment(next, lastSegment), Long.MAX_VALUE);
+                isScanningAhead = true;
             }
         } catch (IOException e) {
             LOG.debug("failed to open segment {} ahead of its readers", next, e);
@@ -195,7 +209,7 @@ final class LogEntryReader implements AutoCloseable {
         return true;
     }
 
-    /** Returns the index of an entry's segment. Quick if {@link #isAtHand} is true. */
+    /** Returns the index of an entry's segment. Quick if {@link #isLocated} is true. */
     SegmentEntryIndex segmentWith(int partitionId, long logIndex, int lastSegment, long writtenEnd)
             throws IOException {
         SegmentEntryIndex segment = knownSegmentWith(partitionId, logIndex, lastSegment);
@@ -233,7 +247,7 @@ final class LogEntryReader implements AutoCloseable {
      *
      * @param lastSegment number of the open segment
      * @param writtenEnd end of the frames in the open segment
-     * @throws UnreachableException if cold storage has become unavailable since {@link #isAtHand}
+     * @throws UnreachableException if cold storage has become unavailable since {@link #isLocated}
      */
     List<EncodedEntry> read(
             int partitionId, long logIndex, int maxBytes, int lastSegment, long writtenEnd)
@@ -330,6 +344,14 @@ final class LogEntryReader implements AutoCloseable {
         }
         segments.put(segment.number(), segment);
         evictOldest();
+    }
+
+    void evictArchived() {
+        for (SegmentEntryIndex segment : List.copyOf(segments.values())) {
+            if (archive.areIn(segment.number())) {
+                evict(segment);
+            }
+        }
     }
 
     private void evict(SegmentEntryIndex segment) {

@@ -54,8 +54,8 @@ final class SegmentEntryIndex implements AutoCloseable {
     /** True if the last scan stopped at the end of the frames or at an unreadable frame. */
     private boolean hasEnded;
 
-    /** Whether the scan of the following segment has been started ahead of its readers. */
-    boolean isSuccessorScanned;
+    /** Whether {@link LogEntryReader#scanAfter} has considered the following segment. */
+    boolean isSuccessorChecked;
 
     private long heapBytes;
 

@@ -30,6 +30,10 @@ final class SegmentEntryScan {
         thread.execute(this::step);
     }
 
+    int segmentNumber() {
+        return segment.number();
+    }
+
     boolean isDone() {
         return result.isDone();
     }
