@@ -55,13 +55,14 @@ final class RestoreFixture {
 
     private Instant now = Instant.parse("2027-01-05T09:00:00Z");
     final FaultyObjectStore bucket = new FaultyObjectStore(() -> now);
+    private final MemoryDevice original = new MemoryDevice();
     private final TargetLocation location;
     private final Instant recoveryPoint;
     final State expected;
 
     RestoreFixture(Layout layout, int segments, Path staging) throws IOException {
         location = TargetLocation.ofBucket(bucket, staging);
-        try (DeletionFixture store = new DeletionFixture(new MemoryDevice())) {
+        try (DeletionFixture store = new DeletionFixture(original)) {
             if (layout == Layout.DELTAS) {
                 store.append(KEPT);
                 backUp(store, layout);
@@ -88,6 +89,22 @@ final class RestoreFixture {
         restore(undisturbed, RestoreSettings.DEFAULT);
         expected = ExpiryBackupRestoreTest.stateOf(undisturbed);
         assertThat(expected.events()).filteredOn(StoredEvent::isErased).hasSize(2 * segments);
+    }
+
+    /** Adds deltas that each replace the events of a stream, and returns the final state. */
+    State appendAndTrim(int rounds) throws IOException {
+        try (DeletionFixture store = new DeletionFixture(original)) {
+            for (int i = 0; i < rounds; i++) {
+                store.append(KEPT);
+                var _ =
+                        store.store.append(
+                                DeletionFixture.KEY,
+                                List.of(TestEventFactory.event(KEPT, "z".repeat(100_000))));
+                store.trim(KEPT, store.head(KEPT));
+                backUp(store, Layout.DELTAS);
+            }
+            return store.state();
+        }
     }
 
     private void backUp(DeletionFixture store, Layout layout) throws IOException {
@@ -140,12 +157,18 @@ final class RestoreFixture {
 
     /** Restores the recovery point before the erasure, as the command does. */
     Restore.Result restore(Device device, RestoreSettings settings) throws IOException {
+        return restore(device, settings, recoveryPoint, LaterDeletions.ERASURES);
+    }
+
+    Restore.Result restore(
+            Device device, RestoreSettings settings, Instant until, LaterDeletions deletions)
+            throws IOException {
         try (BackupTarget target = location.open()) {
             var request =
                     new FallbackRestore.Request(
                             target.ids().getFirst(),
-                            recoveryPoint,
-                            LaterDeletions.ERASURES,
+                            until,
+                            deletions,
                             /* salvages= */ false,
                             settings);
             return Objects.requireNonNull(

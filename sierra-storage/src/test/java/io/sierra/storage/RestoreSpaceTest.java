@@ -13,15 +13,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.sierra.storage.RestoreFixture.Layout;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.backup.Restore;
+import io.sierra.storage.backup.internal.LaterDeletions;
 import io.sierra.storage.backup.internal.restore.RestoreSettings;
 import io.sierra.storage.internal.BulkWriteRule;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
@@ -31,7 +35,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Restores backups to disks that are too small for the plain segments. */
+@IntegrationTest
 final class RestoreSpaceTest {
+    private static final Instant NEWEST = Instant.ofEpochMilli(Long.MAX_VALUE);
     private static final int SEGMENTS = 12;
     private static final RestoreSettings ARCHIVING =
             withColdStorage(SegmentCodec.NONE, /* isDrill= */ false);
@@ -86,6 +92,45 @@ final class RestoreSpaceTest {
         }
         assertThat(MetaFile.read(disk).features()).contains(Features.COMPRESSED);
         assertThat(cold.list("")).containsExactly(Archiver.MARKER);
+        assertThat(stateOf(disk)).isEqualTo(backup.expected);
+    }
+
+    @Test
+    void deltasThatTrimArchivedSegments_replaceTheColdFiles() throws IOException {
+        RestoreFixture backup = new RestoreFixture(Layout.BASE, SEGMENTS, staging);
+        DeletionFixture.State trimmed = backup.appendAndTrim(1);
+        disk.setUsableBytes(SHORT_BYTES);
+
+        backup.restore(disk, ARCHIVING, NEWEST, LaterDeletions.ALL);
+
+        assertThat(DiskContentSearcher.in(cold, "y".repeat(100))).isEmpty();
+        assertThat(linkedFiles(disk)).isNotEmpty().isEqualTo(coldFiles(cold));
+        assertThat(stateOf(disk)).isEqualTo(trimmed);
+    }
+
+    @Test
+    void deltasLargerThanTheDisk_fitIfTheyTrimTheirEvents() throws IOException {
+        RestoreFixture backup = new RestoreFixture(Layout.BASE, 1, staging);
+        DeletionFixture.State trimmed = backup.appendAndTrim(30);
+        disk.setUsableBytes(2 << 20);
+
+        backup.restore(disk, RestoreSettings.DEFAULT, NEWEST, LaterDeletions.ALL);
+
+        assertThat(stateOf(disk.copy())).isEqualTo(trimmed);
+    }
+
+    @Test
+    void secondStore_leavesTheColdFilesOfTheFirst() throws IOException {
+        RestoreFixture backup = new RestoreFixture(Layout.BASE, 3, staging);
+        MemoryDevice second = disk.copyOfFiles();
+        second.mount(COLD, cold);
+        second.setUsableBytes(SHORT_BYTES);
+        disk.setUsableBytes(SHORT_BYTES);
+        Optional<String> first = backup.restore(disk, ARCHIVING).coldDirectory();
+
+        assertThat(backup.restore(second, ARCHIVING).coldDirectory())
+                .isPresent()
+                .isNotEqualTo(first);
         assertThat(stateOf(disk)).isEqualTo(backup.expected);
     }
 

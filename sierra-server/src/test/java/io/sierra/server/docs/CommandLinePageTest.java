@@ -27,7 +27,7 @@ final class CommandLinePageTest {
                 Every command accepts `--help` (`-h`) and `--version` (`-V`). In a clone of the repository, run `bin/sierradb`.
 
                 `import`, `export`, `cluster status`, `cluster resize`, `cluster recover-partitions` and `cluster remove` need a running server. `repair`, `reindex` and `cluster recover` need a stopped server.
-                Commands print results to standard output and errors to standard error. They show progress only on a terminal.
+                Commands print results to standard output and errors to standard error. They show progress only on a terminal, except for `restore`.
                 An argument that starts with `@` is taken literally and does not name an argument file.
                 """);
         page.table(

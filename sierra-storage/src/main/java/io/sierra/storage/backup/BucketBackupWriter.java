@@ -16,6 +16,7 @@ import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.erase.GoneRuns;
 import io.sierra.storage.erase.OrderFields;
 import io.sierra.storage.erase.SegmentEraser;
+import io.sierra.storage.internal.BulkWriteRule;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -600,10 +601,23 @@ final class BucketBackupWriter implements AutoCloseable {
         return tombstones.count() > target.maxTombstones() / store.bucketCount();
     }
 
+    /** A store that trims its streams may have had less disk space than its deltas take. */
+    private boolean needsSpaceOfDeletedEvents() throws IOException {
+        Device device = target.device();
+        return target.isRestore()
+                && !coveredRanges.isEmpty()
+                && BulkWriteRule.of(device, store.segmentSizeBytes())
+                                .decide(
+                                        device.usableBytes(),
+                                        store.bucketCount() * store.segmentSizeBytes(),
+                                        /* canFreeSpace= */ true)
+                        == BulkWriteRule.Decision.WAIT;
+    }
+
     private void rollSegment() throws IOException {
         long dataEnd = fileOffset;
         completeSegment();
-        if (hasTooManyTombstones()) {
+        if (hasTooManyTombstones() || needsSpaceOfDeletedEvents()) {
             applyTombstones(/* isLastSealed= */ true);
         }
         segment = segment.next();

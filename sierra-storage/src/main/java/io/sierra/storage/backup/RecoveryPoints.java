@@ -1,6 +1,7 @@
 package io.sierra.storage.backup;
 
 import io.sierra.protocol.internal.Internal;
+import io.sierra.storage.Features;
 import io.sierra.storage.backup.internal.targets.BackupId;
 import io.sierra.storage.backup.internal.targets.DamagedTargetException;
 import io.sierra.storage.backup.internal.targets.LaggingErasureFile;
@@ -247,6 +248,13 @@ public final class RecoveryPoints {
     long bytesAfter(BackupManifest backup) throws IOException {
         long end = nextBase(backup.id(), target.baseIds()).orElse(Long.MAX_VALUE);
         return log.summarize(BackupId.deltaOf(backup.id()), end).bytes();
+    }
+
+    /** Returns true if the deltas after a base may erase or trim events. */
+    boolean mayDeleteAfter(BackupManifest base) throws IOException {
+        return log.newestAfter(BackupId.deltaOf(base.id()), DeltaHeader::continuesChain)
+                .filter(newest -> Features.hasOrders(newest.extend(base.store()).features()))
+                .isPresent();
     }
 
     private static Optional<Long> nextBase(String id, List<String> ids) {

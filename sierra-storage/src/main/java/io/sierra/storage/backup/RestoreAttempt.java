@@ -96,7 +96,7 @@ public final class RestoreAttempt {
                 BackupId.isBase(manifest.id()) && BackupId.millisOf(manifest.id()) < untilMillis;
         RestoreDirectory directory = new RestoreDirectory(device);
         Restore.Result result;
-        try (RestoreWorkers workers = new RestoreWorkers();
+        try (RestoreWorkers workers = new RestoreWorkers(source);
                 EarlyErasures early =
                         new EarlyErasures(
                                 source, manifest, device, deletions, hasDeltas, shardRecords())) {
@@ -144,8 +144,11 @@ public final class RestoreAttempt {
     private void plan(RestoreSpace space, long deltaBytes, long untilMillis) throws IOException {
         // All data is copied, and then read for the indexes.
         listener.planned(space.dataBytes() + manifest.lengthBytes() + 2 * deltaBytes);
-        if (untilMillis == Long.MAX_VALUE) {
-            space.addDeltas(deltaBytes);
+        if (deltaBytes > 0) {
+            space.addDeltas(
+                    deltaBytes,
+                    /* mayShrink= */ untilMillis < Long.MAX_VALUE
+                            || points.mayDeleteAfter(manifest));
         }
         space.requireFit();
     }

@@ -1,5 +1,6 @@
 package io.sierra.storage.backup;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.backup.internal.targets.Sha256;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -24,15 +25,31 @@ public final class SegmentCopier {
     private static final int BLOCK_BYTES = 4_096;
     private static final int CHUNK_BYTES = 1 << 20;
 
+    /** Lets the disk write while other copies compute their checksums. */
+    private static final long PARALLEL_SYNC_BYTES = 16L * CHUNK_BYTES;
+
     /** Maximum number of corrupt ranges reported for one file. */
     private static final int MAX_REPORTED_PROBLEMS = 20;
 
     private final LongConsumer bytesRead;
+    private final long bytesPerSync;
     private final ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES);
 
     /** Creates a copier that reports each read to {@code bytesRead}, which may block. */
     public SegmentCopier(LongConsumer bytesRead) {
+        // A sync before the end may complete the upload of a mounted object store.
+        this(bytesRead, Long.MAX_VALUE);
+    }
+
+    private SegmentCopier(LongConsumer bytesRead, long bytesPerSync) {
+        this.bytesPerSync = bytesPerSync;
         this.bytesRead = bytesRead;
+    }
+
+    /** Returns one of several copiers that write to a local disk at the same time. */
+    @Internal
+    public static SegmentCopier parallel(LongConsumer bytesRead) {
+        return new SegmentCopier(bytesRead, PARALLEL_SYNC_BYTES);
     }
 
     /** The checksum of a copy, and a message for each unreadable range of its source. */
@@ -55,6 +72,9 @@ public final class SegmentCopier {
                 read(source, offset, length).ifPresent(problems::add);
                 sha.add(chunk);
                 copy.write(chunk, offset);
+                if ((offset + length) % bytesPerSync == 0) {
+                    copy.sync();
+                }
                 bytesRead.accept(length);
             }
             copy.sync();

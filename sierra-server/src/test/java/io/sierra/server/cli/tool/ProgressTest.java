@@ -26,6 +26,17 @@ final class ProgressTest {
     }
 
     @Test
+    void update_withLogLines_printsRateAndRemainingTimeEveryTenSeconds() {
+        Progress progress = progress(/* isTerminal= */ false).withLogLines();
+        for (int i = 1; i < 20; i++) {
+            pass(1_000);
+            progress.update(10L * i, i / 100.0);
+        }
+
+        assertThat(out.toString().lines()).containsExactly("100 events, 10/s, 10 %, 0:01:30 left");
+    }
+
+    @Test
     void update_terminal_redrawsAtLimitedRate() {
         Progress progress = progress(/* isTerminal= */ true);
 

@@ -48,8 +48,11 @@ public record RestoreDirectory(Device device) {
                     && !(device.exists(MARKER) && !device.exists(MetaFile.PATH))) {
                 throw new IOException(
                         directory
-                                + " is not empty: specify an empty or new directory, or delete the"
-                                + " files that an interrupted restore left there");
+                                + " is not empty"
+                                + (device.exists(MetaFile.PATH)
+                                        ? ", but holds a complete store"
+                                        : "")
+                                + ": specify an empty or new directory");
             }
             device.lock();
             return device;

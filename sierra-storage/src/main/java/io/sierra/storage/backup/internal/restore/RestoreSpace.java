@@ -21,6 +21,9 @@ public final class RestoreSpace {
     /** The part of {@link #dataBytes} that is not compressed yet. */
     private long plainBytes;
 
+    /** The part of {@link #plainBytes} that may not end up in the store. */
+    private long uncertainBytes;
+
     /** Measures the free space, and the segments that an earlier run has not left. */
     public RestoreSpace(
             Device device,
@@ -46,14 +49,17 @@ public final class RestoreSpace {
         return dataBytes;
     }
 
-    public void addDeltas(long lengthBytes) {
+    /** Adds deltas, which {@code mayShrink} if they delete events or only some of them apply. */
+    public void addDeltas(long lengthBytes, boolean mayShrink) {
+        uncertainBytes += mayShrink ? lengthBytes : 0;
         dataBytes += lengthBytes;
         plainBytes += lengthBytes;
     }
 
     /** Throws if the data cannot fit, however well the data compresses. */
     public void requireFit() throws IOException {
-        long missingBytes = dataBytes - (settings.compresses() ? plainBytes : 0) - usableBytes;
+        long missingBytes =
+                dataBytes - (settings.compresses() ? plainBytes : uncertainBytes) - usableBytes;
         if (missingBytes > 0 && missingBytes > cold.usableBytes()) {
             throw new IOException(shortage());
         }

@@ -1,5 +1,7 @@
 package io.sierra.storage.backup.internal.restore;
 
+import io.sierra.storage.backup.BackupTarget;
+import io.sierra.storage.backup.internal.targets.ObjectDevice;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.internal.HeapPlan;
 import java.io.IOException;
@@ -17,18 +19,21 @@ import java.util.function.Consumer;
  */
 public final class RestoreWorkers implements AutoCloseable {
     /** Enough to hide the latency of an object store. */
-    private static final int MAX_DOWNLOADS = 8;
+    private static final int MIN_REMOTE_DOWNLOADS = 8;
 
     /** The heap that allows one more thread of each kind. */
     private static final long HEAP_BYTES_PER_THREAD = 64L << 20;
 
     /** The indexes that are being built share this fraction of the heap. */
-    private static final int INDEX_HEAP_DIVISOR = 4;
+    private static final int INDEX_HEAP_DIVISOR = 3;
 
     private final long heapBytes = HeapPlan.CURRENT.heapBytes();
-    private final int downloadThreads = threadsUpTo(MAX_DOWNLOADS);
-    private final int indexThreads = threadsUpTo(Runtime.getRuntime().availableProcessors());
-    private final ExecutorService downloads = pool("sierra-restore-copy-", downloadThreads);
+    private final int downloadThreads;
+
+    /** One more than the processors, because these threads also wait for syncs. */
+    private final int indexThreads = threadsUpTo(Runtime.getRuntime().availableProcessors() + 1);
+
+    private final ExecutorService downloads;
     private final ExecutorService indexers = pool("sierra-restore-index-", indexThreads);
     private final BlockingQueue<Completion> completions = new LinkedBlockingQueue<>();
     private int unfinished;
@@ -41,6 +46,14 @@ public final class RestoreWorkers implements AutoCloseable {
 
     private interface Completion {
         void handle() throws IOException;
+    }
+
+    /** Copies few local files at a time, so that each is still cached when its indexing starts. */
+    public RestoreWorkers(BackupTarget source) {
+        boolean isRemote = source.device() instanceof ObjectDevice;
+        downloadThreads =
+                isRemote ? Math.max(indexThreads, threadsUpTo(MIN_REMOTE_DOWNLOADS)) : indexThreads;
+        downloads = pool("sierra-restore-copy-", downloadThreads);
     }
 
     private int threadsUpTo(int limit) {

@@ -140,7 +140,7 @@ public final class SegmentPipeline implements AutoCloseable {
     private List<String> download(BackupSegments backup, SegmentCopy copy) throws IOException {
         SegmentCopier copier =
                 Objects.requireNonNullElseGet(
-                        idleCopiers.poll(), () -> new SegmentCopier(this::report));
+                        idleCopiers.poll(), () -> SegmentCopier.parallel(this::report));
         List<String> problems = backup.download(copy, device, copier);
         idleCopiers.add(copier);
         return problems;
