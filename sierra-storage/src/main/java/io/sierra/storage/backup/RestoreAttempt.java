@@ -238,6 +238,7 @@ public final class RestoreAttempt {
                 recordTimeOfBackup();
             }
             writeTombstones(spool, cold);
+            segments.completeMoves(); // of the store that has received the tombstones
         }
         manifest.damages()
                 .forEach(reason -> problems.add(new RestoreProblem.CorruptSegment(reason)));

@@ -14,7 +14,9 @@ import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -185,8 +187,10 @@ public final class ColdStorageMover {
     void awaitOne() throws IOException {
         int before = inGracePeriod.size();
         settle();
+        long pauseNanos =
+                Collections.min(List.of(POLL_INTERVAL, settings.timing().grace())).toNanos();
         while (before > 0 && inGracePeriod.size() == before) {
-            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+            LockSupport.parkNanos(pauseNanos);
             settle();
         }
     }

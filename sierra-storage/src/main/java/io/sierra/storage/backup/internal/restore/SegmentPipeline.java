@@ -320,11 +320,22 @@ public final class SegmentPipeline implements AutoCloseable {
         }
         report(Math.max(0, restored.lengthBytes() - indexedBytes));
         awaitSpace(0);
+        completeMoves();
+        reportWarnings();
+        return offlineReasons;
+    }
+
+    /** Links or deletes every unlinked copy in cold storage, after the copy's grace period. */
+    public void completeMoves() throws IOException {
+        for (OfflineBucket bucket : buckets) {
+            bucket.archive().settle(() -> false);
+        }
+        for (SegmentId segment : present) {
+            cold.onChanged(segment, bucketOf(segment).archive());
+        }
         while (cold.pendingBytes() > 0) {
             cold.awaitOne();
         }
-        reportWarnings();
-        return offlineReasons;
     }
 
     /**
