@@ -102,8 +102,7 @@ public record CopyStatus(
         }
         String remedy =
                 compressionProblem.isEmpty()
-                        ? ": enlarge the volume, or set archive.directory and segment.codec as on"
-                                + " the other nodes"
+                        ? ": enlarge the volume, or set archive.directory"
                         : " (%s): enlarge the volume".formatted(compressionProblem);
         return stopped(DISK_FULL, entries, cause + remedy);
     }

@@ -1,0 +1,142 @@
+package io.sierra.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.api.Test;
+import io.sierra.storage.internal.BulkWriteRule;
+import io.sierra.storage.internal.BulkWriteRule.Decision;
+import io.sierra.storage.internal.BulkWriteGate;
+import io.sierra.storage.internal.CopyMeter;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.archive.Archiver;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.StreamId;
+
+/** Whatever writes history in bulk waits for the compressor and the archiver. */
+final class BulkWriteTest {
+    private static final Duration GRACE = Duration.ofSeconds(60);
+    private static final Duration AFTER = Duration.ofDays(90);
+    private static final long BLOCK = 4_096;
+
+    private static void leaveAboveFloor(MemoryDevice disk, EventStore store, long bytes) {
+        disk.setUsableBytes(store.bulkWrites().rule().floorBytes() + bytes);
+    }
+
+    @Test
+    void largeVolume_isNotShortAtEightyPercent_andKeepsOneSegmentForAppends() {
+        BulkWriteRule rule = new BulkWriteRule(100L << 30, 256L << 20);
+
+        assertThat(rule.bytesToArchive(20L << 30)).isZero();
+        assertThat(rule.bytesToArchive(9L << 30)).isPositive();
+        assertThat(rule.decide(1L << 30, 0, /* canFreeSpace= */ true)).isEqualTo(Decision.WAIT);
+        assertThat(rule.decideUrgent(1L << 30, /* canFreeSpace= */ true)).isEqualTo(Decision.WRITE);
+        assertThat(rule.decide(289L << 20, 0, /* canFreeSpace= */ false)).isEqualTo(Decision.WRITE);
+        assertThat(rule.decide(289L << 20, 1, /* canFreeSpace= */ false)).isEqualTo(Decision.FULL);
+    }
+
+    @Test
+    void shortDisk_movesOnlyTheOldestSegments_afterTheGracePeriod() throws IOException {
+        try (ArchiveFixture node = new ArchiveFixture(GRACE, AFTER)) {
+            BulkWriteGate gate = node.store.bulkWrites();
+            assertThat(node.runArchiver().dueSegments()).isZero();
+
+            leaveAboveFloor(node.disk, node.store, 3 * gate.rule().segmentSizeBytes() - BLOCK);
+            assertThat(gate.decide(0)).isEqualTo(Decision.WAIT);
+            node.runArchiver();
+            node.runArchiver();
+            assertThat(node.isLinked(0)).isFalse();
+            assertThat(gate.decide(0)).isEqualTo(Decision.WAIT);
+
+            node.advance(GRACE);
+            node.runArchiver();
+            assertThat(node.isLinked(0)).isTrue();
+            assertThat(node.isLinked(1)).isFalse();
+            assertThat(TestStore.payloads(node.store, 0)).isEqualTo(node.payloads);
+        }
+    }
+
+    @Test
+    void failingColdStorage_isNotWaitedFor() throws IOException {
+        try (ArchiveFixture node = new ArchiveFixture(GRACE, AFTER)) {
+            BulkWriteGate gate = node.store.bulkWrites();
+            node.archive.delete(Archiver.MARKER);
+            node.runArchiver();
+
+            leaveAboveFloor(node.disk, node.store, BLOCK);
+            assertThat(gate.admitCopy(100, 5_000, /* isUrgent= */ false)).isTrue();
+            node.now = node.now.plusSeconds(10);
+            leaveAboveFloor(node.disk, node.store, -BLOCK);
+            assertThat(gate.admitCopy(100, 5_000, /* isUrgent= */ false)).isFalse();
+            assertThat(gate.copies().read()).isEqualTo(new CopyMeter.Reading(10, 500, Decision.FULL));
+
+            node.now = node.now.plusSeconds(600);
+            assertThat(gate.copies().read()).isEqualTo(CopyMeter.Reading.IDLE);
+            assertThat(gate.admitCopy(100, 5_000, /* isUrgent= */ true)).isTrue();
+        }
+    }
+
+    @Test
+    void copy_waitsUntilEverySealedSegmentIsCompressed() throws IOException {
+        MemoryDevice disk = new MemoryDevice();
+        try (CompressionFixture node = new CompressionFixture(disk)) {
+            node.fill();
+            leaveAboveFloor(disk, node.store, BLOCK);
+            assertThat(node.store.bulkWrites().decide(0)).isEqualTo(Decision.WAIT);
+
+            assertThat(node.compress().compressedSegments()).isPositive();
+            assertThat(node.store.bucket(0).compressor().isDue(1)).isFalse();
+            assertThat(node.store.bulkWrites().decide(0)).isEqualTo(Decision.WRITE);
+        }
+    }
+
+    @Test
+    void compactionOfColdSegments_waitsForTheArchiver_unlikeThatOfLocalSegments() throws IOException {
+        try (ArchiveFixture node = new ArchiveFixture(GRACE)) {
+            archiveAll(node);
+            node.store.erase(StreamId.of("order"), 0, Long.MAX_VALUE);
+            node.store.bucket(0).endSegmentSoon(2);
+            leaveAboveFloor(node.disk, node.store, 2 * node.store.bulkWrites().rule().segmentSizeBytes());
+
+            node.compact();
+            assertThat(DiskContentSearcher.in(node.archive, "x".repeat(100))).hasSize(2);
+            assertThat(DiskContentSearcher.in(node.disk, "x".repeat(100))).doesNotContain(TestStore.dataFile(2));
+
+            for (int i = 0; i < 3; i++) {
+                archiveAll(node);
+                node.compact();
+            }
+            assertThat(node.store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
+            assertThat(DiskContentSearcher.in(node.archive, "x".repeat(100))).isEmpty();
+        }
+    }
+
+    @Test
+    void compactionOfAColdSegment_leavesTheSpaceOfAppends_andSaysSo() throws IOException {
+        try (ArchiveFixture node = new ArchiveFixture(GRACE)) {
+            archiveAll(node);
+            node.erase();
+            leaveAboveFloor(node.disk, node.store, BLOCK);
+            node.runArchiver();
+
+            node.compact();
+            assertThat(node.isLinked(0)).isTrue();
+            assertThat(node.store.eraseStatus(null).toString()).contains("disk full: free");
+
+            node.disk.setUsableBytes(1L << 30);
+            node.compact();
+            assertThat(node.store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
+        }
+    }
+
+    private static void archiveAll(ArchiveFixture node) {
+        node.runArchiver();
+        node.advance(GRACE);
+        node.runArchiver();
+    }
+}
