@@ -1,39 +1,23 @@
 package io.sierra.cluster;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
-import io.sierra.storage.internal.BulkWriteRule.Decision;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import io.sierra.storage.archive.Archiver;
-import io.sierra.storage.archive.ArchiveOptions;
-import java.nio.file.Files;
-import java.time.Duration;
-import java.time.InstantSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
-import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.StoreOptions;
-import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.archive.ArchiveOptions;
+import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.internal.BulkWriteRule.Decision;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.read.EraseOrder;
-import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.PollingSupport;
-import io.sierra.testing.SystemTest;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.util.Arrays;
-import java.util.List;
+import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A replaced node copies history without filling its disk, and without making the history new. */
@@ -56,13 +40,16 @@ final class ShortDiskCopyTest {
             disk.setUsableBytes(37 * MIB);
 
             LocalNode replaced = cluster.start(2, disk);
-            TestCluster.await("the copy stops", () -> replaced.copyReading().decision() == Decision.FULL);
+            TestCluster.await(
+                    "the copy stops", () -> replaced.copyReading().decision() == Decision.FULL);
             append(cluster.node(0), 1);
             assertThat(disk.usableBytes()).isGreaterThan(32 * MIB + MIB / 2);
 
             disk.setUsableBytes(100 * MIB);
             awaitVoters(replaced);
-            TestCluster.await("the copy is complete", () -> replaced.reader().isNear(0) && replaced.reader().watermark(0) >= 161);
+            TestCluster.await(
+                    "the copy is complete",
+                    () -> replaced.reader().isNear(0) && replaced.reader().watermark(0) >= 161);
         }
     }
 
@@ -78,26 +65,46 @@ final class ShortDiskCopyTest {
             cluster.stop(2);
             cluster.wipe(2);
 
-            // The archiver reads the system clock, so no segment of this node was sealed in its past.
+            // The archiver reads the system clock, so no segment of this node was sealed in its
+            // past.
             cluster.clock = InstantSource.offset(InstantSource.system(), Duration.ofDays(200));
             LocalNode replaced = cluster.start(2);
             awaitVoters(replaced);
-            replaced.startArchive(new ArchiveOptions(cold.toString(), Duration.ZERO), Duration.ZERO);
+            replaced.startArchive(
+                    new ArchiveOptions(cold.toString(), Duration.ZERO), Duration.ZERO);
 
-            TestCluster.await("a segment moves", () -> replaced.archiveStatus().archivedSegments() > 0);
+            TestCluster.await(
+                    "a segment moves", () -> replaced.archiveStatus().archivedSegments() > 0);
         }
     }
 
     private static void awaitVoters(LocalNode node) throws InterruptedException {
-        TestCluster.await("all nodes vote", () -> Objects.requireNonNull(node.clusterStatus()).partitions().getFirst().voters().size() == 3
-            && node.reader().isNear(0));
+        TestCluster.await(
+                "all nodes vote",
+                () ->
+                        Objects.requireNonNull(node.clusterStatus())
+                                                .partitions()
+                                                .getFirst()
+                                                .voters()
+                                                .size()
+                                        == 3
+                                && node.reader().isNear(0));
     }
 
     private static void append(LocalNode node, int count) throws Exception {
         byte[] payload = "x".repeat(50_000).getBytes(UTF_8);
-        NewEvent event = new NewEvent(STREAM, "Line".getBytes(UTF_8), null, ExpectedVersion.any(), NewEvent.NOW, payload, new byte[0]);
+        NewEvent event =
+                new NewEvent(
+                        STREAM,
+                        "Line".getBytes(UTF_8),
+                        null,
+                        ExpectedVersion.any(),
+                        NewEvent.NOW,
+                        payload,
+                        new byte[0]);
         for (int i = 0; i < count; i++) {
-            assertThat(TestCluster.append(node, STREAM.defaultPartitionKey(), event)).isInstanceOf(AppendResult.Appended.class);
+            assertThat(TestCluster.append(node, STREAM.defaultPartitionKey(), event))
+                    .isInstanceOf(AppendResult.Appended.class);
         }
     }
 }

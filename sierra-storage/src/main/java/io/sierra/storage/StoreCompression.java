@@ -105,7 +105,9 @@ final class StoreCompression implements BulkWriteGate.Reclaimer {
         String before = status.problem();
         boolean hasMore = false;
         try {
-            hasMore = compressNext(pace());
+            do {
+                hasMore = compressNext(pace());
+            } while (hasMore && pace() == WritePace.PROMPT);
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
             exhaustedAtSegments = bulkWrites.segments();
             status =

@@ -32,17 +32,17 @@ final class ArchiveFixture implements AutoCloseable {
     Instant now = Instant.parse("2026-01-01T00:00:00Z");
 
     private final Duration grace;
-private final Duration after;
+    private final Duration after;
     private ManuallySteppedExecutors background;
     private long nanos = System.nanoTime();
     private long seed;
 
     ArchiveFixture(Duration grace) throws IOException {
-this(grace, /* after= */ Duration.ZERO);
-}
+        this(grace, /* after= */ Duration.ZERO);
+    }
 
-ArchiveFixture(Duration grace, Duration after) throws IOException {
-this.after = after;
+    ArchiveFixture(Duration grace, Duration after) throws IOException {
+        this.after = after;
         this.grace = grace;
         mountEmptyArchive();
         open();

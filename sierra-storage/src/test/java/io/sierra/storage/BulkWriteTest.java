@@ -1,22 +1,18 @@
 package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.internal.BulkWriteGate;
 import io.sierra.storage.internal.BulkWriteRule;
 import io.sierra.storage.internal.BulkWriteRule.Decision;
-import io.sierra.storage.internal.BulkWriteGate;
 import io.sierra.storage.internal.CopyMeter;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.bucket.EraseStatus;
-import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.archive.Archiver;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.List;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-import io.sierra.protocol.event.NewEvent;
-import io.sierra.protocol.id.StreamId;
+import org.junit.jupiter.api.Test;
 
 /** Whatever writes history in bulk waits for the compressor and the archiver. */
 final class BulkWriteTest {
@@ -73,7 +69,8 @@ final class BulkWriteTest {
             node.now = node.now.plusSeconds(10);
             leaveAboveFloor(node.disk, node.store, -BLOCK);
             assertThat(gate.admitCopy(100, 5_000, /* isUrgent= */ false)).isFalse();
-            assertThat(gate.copies().read()).isEqualTo(new CopyMeter.Reading(10, 500, Decision.FULL));
+            assertThat(gate.copies().read())
+                    .isEqualTo(new CopyMeter.Reading(10, 500, Decision.FULL));
 
             node.now = node.now.plusSeconds(600);
             assertThat(gate.copies().read()).isEqualTo(CopyMeter.Reading.IDLE);
@@ -96,16 +93,19 @@ final class BulkWriteTest {
     }
 
     @Test
-    void compactionOfColdSegments_waitsForTheArchiver_unlikeThatOfLocalSegments() throws IOException {
+    void compactionOfColdSegments_waitsForTheArchiver_unlikeThatOfLocalSegments()
+            throws IOException {
         try (ArchiveFixture node = new ArchiveFixture(GRACE)) {
             archiveAll(node);
             node.store.erase(StreamId.of("order"), 0, Long.MAX_VALUE);
             node.store.bucket(0).endSegmentSoon(2);
-            leaveAboveFloor(node.disk, node.store, 2 * node.store.bulkWrites().rule().segmentSizeBytes());
+            leaveAboveFloor(
+                    node.disk, node.store, 2 * node.store.bulkWrites().rule().segmentSizeBytes());
 
             node.compact();
             assertThat(DiskContentSearcher.in(node.archive, "x".repeat(100))).hasSize(2);
-            assertThat(DiskContentSearcher.in(node.disk, "x".repeat(100))).doesNotContain(TestStore.dataFile(2));
+            assertThat(DiskContentSearcher.in(node.disk, "x".repeat(100)))
+                    .doesNotContain(TestStore.dataFile(2));
 
             for (int i = 0; i < 3; i++) {
                 archiveAll(node);

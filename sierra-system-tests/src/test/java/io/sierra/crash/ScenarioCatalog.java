@@ -81,7 +81,12 @@ final class ScenarioCatalog {
                             "cluster-lost-disk",
                             "a node of a cluster starts again with an empty disk",
                             ClusterFaultScenarios::wipe),
-Scenario.of("small-volumes", "well-filled volumes are replaced under load, and restored from a backup", VolumeRecoveryScenario::run, Requirement.ROOT_AND_MOUNT),
+                    Scenario.of(
+                            "small-volumes",
+                            "well-filled volumes are replaced under load, and restored from a"
+                                    + " backup",
+                            VolumeRecoveryScenario::run,
+                            Requirement.ROOT_AND_MOUNT),
                     Scenario.of(
                             "cluster-full-disk",
                             "one node of a cluster has a full disk for a while",

@@ -2,16 +2,18 @@ package io.sierra.crash;
 
 import static io.sierra.crash.InvariantViolation.require;
 import static io.sierra.crash.InvariantViolation.requireWithin;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
-import io.sierra.server.info.ClusterInfo;
 import io.sierra.server.info.ClusterHealth;
+import io.sierra.server.info.ClusterInfo;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.archive.Archiver;
-import java.io.IOException;
 import java.io.File;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -19,25 +21,27 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /**
  * Replaces and restores well-filled volumes. The three nodes of one cluster store the same history
  * plainly, compressed, and with cold storage, so that the history is written only once.
  *
- * <p>The plain history fills its volume to 80%. The other two volumes are smaller than that
- * history, and have as few bytes free, most of which are the server's reserve.
+ * <p>A fifth of a volume must exceed the server's reserve. To keep the history short, ballast files
+ * fill each volume up to 80%, and stay when a store is deleted. The plain history fits only on the
+ * first volume.
  */
 final class VolumeRecoveryScenario implements AutoCloseable {
-    private static final StoreLayout LAYOUT = new StoreLayout(2 << 20, /* buckets= */ 2, /* partitions= */ 4);
+    private static final StoreLayout LAYOUT =
+            new StoreLayout(4 << 20, /* buckets= */ 1, /* partitions= */ 4);
     private static final int PLAIN = 0;
     private static final int COMPRESSED = 1;
     private static final int COLD = 2;
 
     private static final int VOLUME_MEGABYTES = 220;
     private static final int FREE_MEGABYTES = VOLUME_MEGABYTES / 5;
-    private static final int COLD_VOLUME_MEGABYTES = 140;
+    private static final int HISTORY_MEGABYTES = 96;
     private static final int TIMEOUT_SECONDS = 120;
     private static final int BATCH_EVENTS = 32;
     private static final int LOAD_PAUSE_MILLIS = 100;
@@ -46,10 +50,22 @@ final class VolumeRecoveryScenario implements AutoCloseable {
     private final List<Machine> machines = new ArrayList<>();
     private final Set<UUID> acknowledged = new HashSet<>();
 
-    private record Machine(ClusterNode node, MountedFileSystem volume, Map<String, String> settings) {
+    private record Machine(
+            ClusterNode node, MountedFileSystem volume, Map<String, String> settings) {
         long usedMegabytes() {
             File point = volume.point().toFile();
             return (point.getTotalSpace() - point.getUsableSpace()) >> 20;
+        }
+
+        void addBallast(long megabytes) throws IOException {
+            byte[] megabyte = new byte[1 << 20];
+            for (long i = 0; i < megabytes; i++) {
+                Files.write(
+                        volume.point().resolve("ballast"),
+                        megabyte,
+                        StandardOpenOption.CREATE,
+                        StandardOpenOption.APPEND);
+            }
         }
     }
 
@@ -83,9 +99,11 @@ final class VolumeRecoveryScenario implements AutoCloseable {
             }
             Map<String, String> inCluster = ClusterUnderTest.settingsOf(places);
             inCluster.putAll(settings);
-            MountedFileSystem volume = MountedFileSystem.tmpfs(places.get(index).data(), index == COLD ? COLD_VOLUME_MEGABYTES : VOLUME_MEGABYTES);
+            MountedFileSystem volume =
+                    MountedFileSystem.tmpfs(places.get(index).data(), VOLUME_MEGABYTES);
             NodeLocation place = places.get(index).withData(volume.point().resolve("data"));
-            machines.add(new Machine(new ClusterNode(run, index, place, inCluster), volume, settings));
+            machines.add(
+                    new Machine(new ClusterNode(run, index, place, inCluster), volume, settings));
             machines.getLast().node.launch();
         }
         requireWithin(TIMEOUT_SECONDS, this::isSettled, () -> "the cluster has not formed");
@@ -94,16 +112,29 @@ final class VolumeRecoveryScenario implements AutoCloseable {
     private void fill() throws IOException, InterruptedException {
         Machine plain = machines.get(PLAIN);
         try (FailoverClient client = clientOf(plain)) {
-            while (plain.usedMegabytes() < VOLUME_MEGABYTES - FREE_MEGABYTES) {
+            while (plain.usedMegabytes() < HISTORY_MEGABYTES) {
                 append(client, BATCH_EVENTS, /* isLarge= */ true);
             }
         }
-        Machine compressed = machines.get(COMPRESSED);
-        requireWithin(TIMEOUT_SECONDS, () -> info(compressed).contains("compression_pending_segments:0"), () -> "the history is not compressed");
-        long megabytes = compressed.usedMegabytes() + FREE_MEGABYTES;
-        require(megabytes < plain.usedMegabytes(), "the plain history would fit in %d MB", megabytes);
-        compressed.volume.remount("size=" + megabytes + "m");
         requireWithin(TIMEOUT_SECONDS, this::isSettled, () -> "a replica lags");
+        Machine cold = machines.get(COLD);
+        fillUp(cold); // makes space short
+        Machine compressed = machines.get(COMPRESSED);
+        requireWithin(
+                TIMEOUT_SECONDS,
+                () -> info(compressed).contains("compression_pending_segments:0"),
+                () -> "the history is not compressed");
+        requireWithin(
+                TIMEOUT_SECONDS,
+                () -> cold.usedMegabytes() < VOLUME_MEGABYTES * 7 / 10,
+                () -> "no segments have moved to cold storage");
+        for (Machine machine : machines) {
+            fillUp(machine);
+        }
+    }
+
+    private static void fillUp(Machine machine) throws IOException {
+        machine.addBallast(VOLUME_MEGABYTES - FREE_MEGABYTES - machine.usedMegabytes());
     }
 
     private void replaceUnderLoad(Machine machine) throws IOException, InterruptedException {
@@ -111,16 +142,23 @@ final class VolumeRecoveryScenario implements AutoCloseable {
         DirectoryTreeUtils.delete(machine.node.data());
         machine.node.launch();
         LoadAwareDeadline deadline = new LoadAwareDeadline(TIMEOUT_SECONDS);
-        try (FailoverClient client = clientOf(machines.get((machine.node.index() + 1) % machines.size()))) {
+        try (FailoverClient client =
+                clientOf(machines.get((machine.node.index() + 1) % machines.size()))) {
             do {
-                require(!deadline.isExpired(), "%s has not caught up: %s", machine.node, info(machine));
+                require(
+                        !deadline.isExpired(),
+                        "%s has not caught up: %s",
+                        machine.node,
+                        info(machine));
                 append(client, /* count= */ 4, /* isLarge= */ false);
                 TimeUnit.MILLISECONDS.sleep(LOAD_PAUSE_MILLIS);
             } while (!isSettled());
         }
         String rejection = machine.node.server().logLine("appends are rejected");
         require(rejection == null, "the copy has filled the disk: %s", rejection);
-        run.log("%s has caught up in %d ms, and uses %d MB", machine.node, deadline.waitedMillis(), machine.usedMegabytes());
+        run.log(
+                "%s has caught up in %d ms, and uses %d MB",
+                machine.node, deadline.waitedMillis(), machine.usedMegabytes());
         run.count("lost disks", 1);
     }
 
@@ -128,7 +166,11 @@ final class VolumeRecoveryScenario implements AutoCloseable {
     private List<StoredEvent> compareReplicas() throws InterruptedException, IOException {
         List<StoredEvent> events = eventsOf(machines.get(PLAIN));
         Set<UUID> ids = events.stream().map(StoredEvent::id).collect(Collectors.toSet());
-        require(ids.equals(acknowledged) && events.size() == ids.size(), "the %d stored events are not the %d acknowledged events", events.size(), acknowledged.size());
+        require(
+                ids.equals(acknowledged) && events.size() == ids.size(),
+                "the %d stored events are not the %d acknowledged events",
+                events.size(),
+                acknowledged.size());
         for (Machine other : machines.subList(PLAIN + 1, machines.size())) {
             require(eventsOf(other).equals(events), "%s has other events", other.node);
         }
@@ -152,7 +194,10 @@ final class VolumeRecoveryScenario implements AutoCloseable {
             restore.environment().putAll(settings);
             ShellCommandRunner.run(restore);
             machine.node.startStandalone(settings);
-            require(eventsOf(machine).equals(events), "%s has other events after the restore", machine.node);
+            require(
+                    eventsOf(machine).equals(events),
+                    "%s has other events after the restore",
+                    machine.node);
             try (FailoverClient client = clientOf(machine)) {
                 append(client, /* count= */ 1, /* isLarge= */ false);
             }
@@ -162,21 +207,25 @@ final class VolumeRecoveryScenario implements AutoCloseable {
     }
 
     private FailoverClient clientOf(Machine machine) {
-        return new FailoverClient(List.of(machine.node.address()), run.random().split(), /* timeoutMillis= */ 15_000);
+        return new FailoverClient(
+                List.of(machine.node.address()), run.random().split(), /* timeoutMillis= */ 15_000);
     }
 
     /** Appends events in one pipeline, and repeats each append that was not acknowledged. */
-    private void append(FailoverClient client, int count, boolean isLarge) throws InterruptedException {
+    private void append(FailoverClient client, int count, boolean isLarge)
+            throws InterruptedException {
         List<Object[]> commands = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             int partition = i % LAYOUT.partitions();
             UUID id = EventContentGenerator.newId(run.random(), isLarge);
             var event = new AppendAttempt.SentEvent(id, "größe-" + partition, "any");
-            commands.add(new AppendAttempt(ClusterWriter.keyOf(partition), List.of(event)).command());
+            commands.add(
+                    new AppendAttempt(ClusterWriter.keyOf(partition), List.of(event)).command());
             acknowledged.add(id);
         }
         boolean[] isStored = new boolean[count];
-        client.callAll(commands, (index, reply) -> isStored[index] = !(reply instanceof RespValue.Failed));
+        client.callAll(
+                commands, (index, reply) -> isStored[index] = !(reply instanceof RespValue.Failed));
         for (int i = 0; i < count; i++) {
             if (!isStored[i]) {
                 client.callWithRetry(List.of(commands.get(i)));
@@ -193,7 +242,16 @@ final class VolumeRecoveryScenario implements AutoCloseable {
                 int first = events.size();
                 boolean hasMore = true;
                 while (hasMore) {
-                    RespValue.Dictionary page = client.callWithRetry(List.of("EPSCAN", partition, events.size() - first, "+", "COUNT", 200)).asDictionary();
+                    RespValue.Dictionary page =
+                            client.callWithRetry(
+                                            List.of(
+                                                    "EPSCAN",
+                                                    partition,
+                                                    events.size() - first,
+                                                    "+",
+                                                    "COUNT",
+                                                    200))
+                                    .asDictionary();
                     if (page.get("events") instanceof RespValue.Array(List<RespValue> elements)) {
                         for (RespValue element : elements) {
                             events.add(StoredEvent.of(element));
@@ -207,7 +265,9 @@ final class VolumeRecoveryScenario implements AutoCloseable {
     }
 
     private boolean isSettled() {
-        return machines.stream().map(VolumeRecoveryScenario::info).allMatch(VolumeRecoveryScenario::isSettled);
+        return machines.stream()
+                .map(VolumeRecoveryScenario::info)
+                .allMatch(VolumeRecoveryScenario::isSettled);
     }
 
     private static boolean isSettled(String info) {

@@ -32,6 +32,9 @@ public final class ClusterStatusFixture {
     /** Last log index of each partition on the reporting node. */
     public long lastIndex = 100;
 
+    /** Committed entries of each partition that the reporting node has yet to copy. */
+    public long entriesToCopy;
+
     public List<Integer> voters = List.of(0, 1, 2);
 
     /** Nodes that should hold a replica of each partition. */
@@ -105,7 +108,7 @@ public final class ClusterStatusFixture {
                 id,
                 waitsFor.isEmpty() ? leader : -1,
                 7,
-                lastIndex - 1,
+                entriesToCopy > 0 ? lastIndex + entriesToCopy : lastIndex - 1,
                 lastIndex,
                 voters,
                 wanted,

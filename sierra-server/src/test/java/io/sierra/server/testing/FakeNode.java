@@ -14,6 +14,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.internal.BackPressureCounts;
+import io.sierra.storage.internal.CopyMeter;
 import io.sierra.storage.read.EventReader;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -46,6 +47,7 @@ public final class FakeNode implements Node {
     private final FakeReader reader;
     private final Subscriptions subscriptions;
     private final Map<Integer, Failure> failedPartitions = new ConcurrentHashMap<>();
+    private volatile CopyMeter.Reading copyReading = CopyMeter.Reading.IDLE;
     private volatile @Nullable Failure rejection;
     private volatile @Nullable ClusterStatus clusterStatus;
     private volatile ScrubStatus scrubStatus = ScrubStatus.OFF;
@@ -86,6 +88,15 @@ public final class FakeNode implements Node {
 
     public void join(ClusterStatus status) {
         clusterStatus = status;
+    }
+
+    public void reportCopy(CopyMeter.Reading reading) {
+        copyReading = reading;
+    }
+
+    @Override
+    public CopyMeter.Reading copyReading() {
+        return copyReading;
     }
 
     public void reportScrub(ScrubStatus status) {

@@ -14,6 +14,8 @@ import io.sierra.server.cli.transfer.RemoteServer;
 import io.sierra.server.config.HostAndPort;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.TestServer;
+import io.sierra.storage.internal.BulkWriteRule.Decision;
+import io.sierra.storage.internal.CopyMeter;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
@@ -104,6 +106,31 @@ final class StatusCommandTest {
                         NO_ZONES,
                         "",
                         "restart: wait, node 2 does not answer at");
+    }
+
+    @Test
+    void status_copyOnAnotherNode_showsItsProgressOrObstacle_andExitsWith0() {
+        cluster.voters = List.of(0, 2);
+        cluster.leaders = cluster.voters;
+        ClusterStatusFixture joining = viewOf(1, 40);
+        joining.voters = cluster.voters;
+        joining.entriesToCopy = 60;
+        other.node.join(joining.status());
+        assertThat(status().out()).contains("no leader is sending entries");
+
+        other.node.reportCopy(new CopyMeter.Reading(2, 84e6, Decision.WAIT));
+        assertThat(status().out())
+                .contains(
+                        "node 1 has 360 log entries to copy: 84.0 MB/s, about 3 min left",
+                        "waits for compression or cold storage");
+
+        other.node.reportCopy(new CopyMeter.Reading(2, 84e6, Decision.FULL));
+        CommandLineResult blocked = status();
+        assertThat(blocked.exitCode()).isZero();
+        assertThat(blocked.out())
+                .contains("cannot finish, because the disk is full: enlarge the volume")
+                .doesNotContain("MB/s");
+        assertThat(status("--json").out()).contains("copyByNode", "disk_full");
     }
 
     private static TestServer withPassword() throws IOException {
