@@ -153,7 +153,9 @@ final class StoreCompression implements BulkWriteGate.Reclaimer {
         if (oldest != null && compress(oldest, pace, () -> false)) {
             return true;
         }
-        boolean isExhausted = isShort && !awaitsIndex;
+        // A copy must not take the space that a postponed compression will need.
+        boolean isPostponed = total.pendingSegments() > 0 && bulkWrites.canRewriteSegment();
+        boolean isExhausted = isShort && !awaitsIndex && !isPostponed;
         exhaustedAtSegments = isExhausted ? segments : NOT_EXHAUSTED;
         return false;
     }

@@ -9,6 +9,7 @@ import io.sierra.storage.internal.BulkWriteGate;
 import io.sierra.storage.internal.BulkWriteRule;
 import io.sierra.storage.internal.BulkWriteRule.Decision;
 import io.sierra.storage.internal.CopyMeter;
+import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.time.Duration;
@@ -75,6 +76,7 @@ final class BulkWriteTest {
             node.now = node.now.plusSeconds(600);
             assertThat(gate.copies().read()).isEqualTo(CopyMeter.Reading.IDLE);
             assertThat(gate.admitCopy(100, 5_000, /* isUrgent= */ true)).isTrue();
+            assertThat(gate.copies().read().decision()).isEqualTo(Decision.FULL);
         }
     }
 
@@ -117,10 +119,12 @@ final class BulkWriteTest {
     }
 
     @Test
-    void compactionOfAColdSegment_leavesTheSpaceOfAppends_andSaysSo() throws IOException {
+    void compactionOfAColdSegment_borrowsTheSpaceOfAppends_onlyIfItCanMoveBack()
+            throws IOException {
         try (ArchiveFixture node = new ArchiveFixture(GRACE)) {
             archiveAll(node);
             node.erase();
+            node.archive.delete(Archiver.MARKER);
             leaveAboveFloor(node.disk, node.store, BLOCK);
             node.runArchiver();
 
@@ -128,9 +132,38 @@ final class BulkWriteTest {
             assertThat(node.isLinked(0)).isTrue();
             assertThat(node.store.eraseStatus(null).toString()).contains("disk full: free");
 
-            node.disk.setUsableBytes(1L << 30);
+            AtomicFile.write(node.archive, Archiver.MARKER, new byte[0]);
+            node.runArchiver();
             node.compact();
             assertThat(node.store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
+        }
+    }
+
+    @Test
+    void pendingTombstoneThatKeepsSegmentsLocal_pausesACopy_butNotCompaction() throws IOException {
+        try (ArchiveFixture node = new ArchiveFixture(GRACE, AFTER)) {
+            node.now = node.now.minusSeconds(10); // older than the segments, as if it were copied
+            node.erase();
+            leaveAboveFloor(node.disk, node.store, BLOCK);
+
+            assertThat(node.runArchiver().dueSegments()).isZero();
+            assertThat(node.store.bulkWrites().admitCopy(1, 1, /* isUrgent= */ false)).isFalse();
+
+            node.compact();
+            assertThat(node.runArchiver().dueSegments()).isPositive();
+        }
+    }
+
+    @Test
+    void copy_waitsForTheClusterToAllowCompression() throws IOException {
+        MemoryDevice disk = new MemoryDevice();
+        try (CompressionFixture node = new CompressionFixture(disk)) {
+            node.fill();
+            node.store.setSegmentCodec(SegmentCodec.ZSTD, /* isAgreed= */ () -> false);
+            leaveAboveFloor(disk, node.store, BLOCK);
+
+            assertThat(node.compress().compressedSegments()).isZero();
+            assertThat(node.store.bulkWrites().decide(0)).isEqualTo(Decision.WAIT);
         }
     }
 

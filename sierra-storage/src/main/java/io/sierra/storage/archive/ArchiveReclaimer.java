@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 
 /** Tells bulk writers whether the {@link Archiver} is worth waiting for. Thread-safe. */
 final class ArchiveReclaimer implements BulkWriteGate.Reclaimer {
-    private static final long UNKNOWN = -1;
+    private static final long NOT_EXHAUSTED = -1;
 
     private final BulkWriteGate gate;
     private final Supplier<List<BucketStore>> buckets;
@@ -17,7 +17,9 @@ final class ArchiveReclaimer implements BulkWriteGate.Reclaimer {
     private final Runnable startPass;
 
     /** The number of segments when space was short, and the archiver had nothing more to copy. */
-    @Published private volatile long exhaustedAtSegments = UNKNOWN;
+    @Published private volatile long exhaustedAtSegments = NOT_EXHAUSTED;
+
+    @Published private volatile boolean awaitsCompaction;
 
     ArchiveReclaimer(
             BulkWriteGate gate,
@@ -37,7 +39,7 @@ final class ArchiveReclaimer implements BulkWriteGate.Reclaimer {
 
     /** Records that only another pass can tell whether more segments can move. */
     void onPassNeeded() {
-        exhaustedAtSegments = UNKNOWN;
+        exhaustedAtSegments = NOT_EXHAUSTED;
     }
 
     @Override
@@ -53,6 +55,20 @@ final class ArchiveReclaimer implements BulkWriteGate.Reclaimer {
         if (isWorking.getAsBoolean() && (isPassNeeded() || hasPendingPastGrace())) {
             startPass.run();
         }
+    }
+
+    void setAwaitsCompaction(boolean awaits) {
+        awaitsCompaction = awaits;
+    }
+
+    @Override
+    public boolean awaitsCompaction() {
+        return awaitsCompaction && isWorking.getAsBoolean();
+    }
+
+    @Override
+    public boolean cannotArchive() {
+        return !isWorking.getAsBoolean();
     }
 
     boolean hasPendingPastGrace() {

@@ -267,11 +267,14 @@ public final class Archiver implements AutoCloseable {
     private List<Candidate> findDue(List<BucketStore> buckets) throws IOException {
         long segments = store.bulkWrites().segments();
         boolean awaitsIndex = false;
+        boolean awaitsCompaction = false;
         List<Candidate> candidates = new ArrayList<>();
         for (BucketStore bucket : buckets) {
             awaitsIndex |=
                     bucket.failure() == null && bucket.finishedSegments() < bucket.segments() - 1;
-            addCandidates(bucket, candidates);
+            boolean hasExcluded = addCandidates(bucket, candidates);
+            awaitsCompaction |=
+                    hasExcluded && bucket.eraseStatus(/* streamId= */ null).problem() == null;
         }
         candidates.sort(Comparator.comparingLong(Candidate::agedFromMillis));
         long latestMillis = clock.millis() - options.after().toMillis();
@@ -289,6 +292,7 @@ public final class Archiver implements AutoCloseable {
         } else {
             reclaimer.onPassNeeded();
         }
+        reclaimer.setAwaitsCompaction(awaitsCompaction);
         return due;
     }
 
@@ -388,12 +392,15 @@ public final class Archiver implements AutoCloseable {
         }
     }
 
-    private void addCandidates(BucketStore bucket, List<Candidate> candidates) throws IOException {
+    /** Returns true if a pending tombstone keeps any segment local. */
+    private boolean addCandidates(BucketStore bucket, List<Candidate> candidates)
+            throws IOException {
         Set<Integer> withUsers =
                 bucket.segmentsOf(
                         OwnStreams.USERS,
                         store.partitioning().partitionOf(OwnStreams.USERS.defaultPartitionKey()));
         long tombstoneMillis = bucket.oldestTombstoneMillis();
+        boolean hasExcluded = false;
         int finished = bucket.finishedSegments();
         for (int number = 0; number < finished; number++) {
             SegmentId segment = bucket.archive().segment(number);
@@ -406,6 +413,7 @@ public final class Archiver implements AutoCloseable {
             }
             try {
                 SegmentEnd end = endOf(segment);
+                hasExcluded |= end.millis >= tombstoneMillis;
                 if (end.millis < tombstoneMillis) {
                     candidates.add(
                             new Candidate(
@@ -415,6 +423,7 @@ public final class Archiver implements AutoCloseable {
                 corruptions.put(segment, String.valueOf(e.getMessage()));
             }
         }
+        return hasExcluded;
     }
 
     /**

@@ -297,7 +297,7 @@ final class SegmentCompactor implements AutoCloseable {
     private boolean isUrgent() {
         return isDiskFull()
                 || missingBytes > 0
-                || bulkWrites.copies().read().decision() == Decision.FULL;
+                || bulkWrites.copies().read().decision() != Decision.WRITE;
     }
 
     private boolean isDiskFull() {
@@ -373,15 +373,16 @@ final class SegmentCompactor implements AutoCloseable {
         long coldBytes =
                 batch.segments().stream().mapToLong(archive::lengthBytesOf).max().orElse(0);
         Decision cold = coldBytes == 0 ? Decision.WRITE : bulkWrites.decide(coldBytes);
-        // A full disk has no space left to keep for appends, and pending tombstones keep segments
-        // local.
-        boolean skipsCold = cold == Decision.WAIT || (cold == Decision.FULL && !isDiskFull());
+        // If nothing else can free space, one segment at a time borrows the space of appends,
+        // because pending tombstones keep segments local. The new file must be able to move back.
+        boolean skipsCold =
+                cold == Decision.WAIT || (cold == Decision.FULL && bulkWrites.cannotArchive());
         IntPredicate isAllowed = number -> !skipsCold || !archive.has(number);
         Optional<Integer> next = batch.segments().stream().filter(isAllowed::test).findFirst();
         if (next.isEmpty()) {
             long neededBytes = bulkWrites.rule().floorBytes() + coldBytes;
             missingBytes = cold == Decision.FULL ? Math.max(0, neededBytes - usableBytes) : 0;
-            if (isUrgent() && hasNewerTombstones(batch)) {
+            if ((isDiskFull() || missingBytes > 0) && hasNewerTombstones(batch)) {
                 abandonBatch(); // the newer tombstones may free local space
             }
             return false;

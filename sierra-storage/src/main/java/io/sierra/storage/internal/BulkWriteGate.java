@@ -17,6 +17,16 @@ public final class BulkWriteGate {
 
         /** Starts any such work without the usual delay. Called often while space is short. */
         void wake();
+
+        /** Returns true if more space can be freed once the pending tombstones are applied. */
+        default boolean awaitsCompaction() {
+            return false;
+        }
+
+        /** Returns true if this reclaimer should move segments to cold storage, but cannot. */
+        default boolean cannotArchive() {
+            return false;
+        }
     }
 
     private final Device device;
@@ -65,17 +75,31 @@ public final class BulkWriteGate {
      * @param isUrgent see {@link BulkWriteRule#decideUrgent}
      */
     public boolean admitCopy(long entries, long lengthBytes, boolean isUrgent) {
+        BulkWriteRule rule = rule();
+        long usableBytes = usableBytes();
+        boolean canFreeSpace =
+                rule.isShort(usableBytes)
+                        && (reclaim() || reclaimers.stream().anyMatch(Reclaimer::awaitsCompaction));
         // Messages of all sizes pause alike, or the copy would creep on with the sender's probes.
-        Decision decision = decide(/* lengthBytes= */ 0);
-        if (isUrgent && decision != Decision.WRITE) {
-            decision = rule().decideUrgent(usableBytes(), decision == Decision.WAIT);
-        }
-        if (decision == Decision.WRITE) {
+        Decision decision = rule.decide(usableBytes, /* lengthBytes= */ 0, canFreeSpace);
+        copies.onDecision(decision);
+        boolean isAdmitted =
+                (isUrgent ? rule.decideUrgent(usableBytes, canFreeSpace) : decision)
+                        == Decision.WRITE;
+        if (isAdmitted) {
             copies.onCopied(entries, lengthBytes);
-        } else {
-            copies.onPaused(decision);
         }
-        return decision == Decision.WRITE;
+        return isAdmitted;
+    }
+
+    /** Returns true if cold storage is configured, but accepts no segments. */
+    public boolean cannotArchive() {
+        return reclaimers.stream().anyMatch(Reclaimer::cannotArchive);
+    }
+
+    /** Returns true if a segment can be rewritten without using the reserve. */
+    public boolean canRewriteSegment() {
+        return usableBytes() >= rule().bytesToRewriteSegment();
     }
 
     /** Wakes the reclaimers; returns true if any can free space. */

@@ -86,6 +86,10 @@ public record BulkWriteRule(long totalBytes, long segmentSizeBytes) {
         return isShort(usableBytes) ? workingBytes() + 2 * headStartBytes() - usableBytes : 0;
     }
 
+    long bytesToRewriteSegment() {
+        return RESERVED_BYTES + ALLOCATION_BYTES + segmentSizeBytes;
+    }
+
     private long workingBytes() {
         return floorBytes() + WORKING_SEGMENTS * segmentSizeBytes;
     }

@@ -52,13 +52,12 @@ public final class CopyMeter {
             windowStart = latest;
         }
         latest = new Totals(now, latest.entries + entries, latest.bytes + bytes);
-        pause = Decision.WRITE;
     }
 
     /** A full disk stays the reason while the reclaimers briefly examine a new segment. */
-    synchronized void onPaused(Decision decision) {
+    synchronized void onDecision(Decision decision) {
         long now = clock.millis();
-        if (decision == Decision.FULL || pauseAt(now) != Decision.FULL) {
+        if (decision != Decision.WAIT || pauseAt(now) != Decision.FULL) {
             pause = decision;
             pausedMillis = now;
         }

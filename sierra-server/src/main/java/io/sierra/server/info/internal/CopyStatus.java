@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Partition;
 import io.sierra.cluster.Node;
+import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.internal.CopyMeter;
 import java.time.Duration;
 import java.util.List;
@@ -38,18 +39,7 @@ public record CopyStatus(
 
     /** Returns the status of the node's copy, or empty if the node has nothing to copy. */
     public static Optional<CopyStatus> of(Node node, ClusterStatus cluster) {
-        return of(
-                cluster,
-                node.copyReading(),
-                node.archiveStatus().problem(),
-                node.compressionStatus().problem());
-    }
-
-    static Optional<CopyStatus> of(
-            ClusterStatus cluster,
-            CopyMeter.Reading reading,
-            String archiveProblem,
-            String compressionProblem) {
+        CopyMeter.Reading reading = node.copyReading();
         List<Partition> joining =
                 cluster.partitions().stream()
                         .filter(partition -> partition.wanted().contains(cluster.nodeIndex()))
@@ -59,6 +49,10 @@ public record CopyStatus(
                 joining.stream()
                         .mapToLong(it -> Math.max(0, it.confirmedIndex() - it.lastIndex()))
                         .sum();
+        Long lagAsVoter = ClusterNodes.get(cluster, cluster.nodeIndex()).lag();
+        if (lagAsVoter != null && reading.isActive()) {
+            entries += lagAsVoter;
+        }
         if (entries == 0) {
             return Optional.empty();
         }
@@ -66,14 +60,8 @@ public record CopyStatus(
                 joining.stream().anyMatch(it -> it.voters().size() < cluster.replicationFactor());
         return Optional.of(
                 switch (reading.decision()) {
-                    case FULL -> withoutSpace(entries, archiveProblem, compressionProblem);
-                    case WAIT ->
-                            progressing(
-                                    "waiting",
-                                    entries,
-                                    reading,
-                                    "the copy waits for compression or cold storage to free disk"
-                                            + " space");
+                    case FULL -> withoutSpace(entries, node.archiveStatus());
+                    case WAIT -> waiting(entries, reading, node.compressionStatus().problem());
                     case WRITE ->
                             reading.isActive()
                                     ? progressing("running", entries, reading, "")
@@ -91,29 +79,37 @@ public record CopyStatus(
                 state, entries, Math.round(reading.bytesPerSecond()), seconds, reason);
     }
 
-    private static CopyStatus withoutSpace(
-            long entries, String archiveProblem, String compressionProblem) {
-        String cause = "the copy cannot finish, because the disk is full";
-        if (!archiveProblem.isEmpty()) {
+    private static CopyStatus waiting(
+            long entries, CopyMeter.Reading reading, String compressionProblem) {
+        String reason = "the copy waits for compression or cold storage to free disk space";
+        return compressionProblem.isEmpty() || reading.entriesPerSecond() > 0
+                ? progressing("waiting", entries, reading, reason)
+                : stopped(NO_PROGRESS, entries, reason + ": " + compressionProblem);
+    }
+
+    private static CopyStatus withoutSpace(long entries, ArchiveStatus archive) {
+        String reason = "the copy cannot finish, because the disk is full: enlarge the volume";
+        if (!archive.problem().isEmpty()) {
             return stopped(
                     COLD_STORAGE_FAILING,
                     entries,
-                    cause + " and cold storage is failing: " + archiveProblem);
+                    reason + ", or correct this problem of cold storage: " + archive.problem());
         }
-        String remedy =
-                compressionProblem.isEmpty()
-                        ? ": enlarge the volume, or set archive.directory"
-                        : " (%s): enlarge the volume".formatted(compressionProblem);
-        return stopped(DISK_FULL, entries, cause + remedy);
+        return stopped(
+                DISK_FULL,
+                entries,
+                archive.directory().isEmpty() ? reason + ", or set archive.directory" : reason);
     }
 
     /** Leaders copy a few buckets at a time, so a node may wait long while partitions move. */
     private static CopyStatus idle(long entries, boolean lacksReplicas) {
-        return stopped(
-                lacksReplicas ? NO_PROGRESS : "queued",
-                entries,
-                "no leader is sending entries: if this lasts, check the leaders' cold storage and"
-                        + " logs");
+        return lacksReplicas
+                ? stopped(
+                        NO_PROGRESS,
+                        entries,
+                        "no leader is sending entries: if this lasts, check the leaders' cold"
+                                + " storage and logs")
+                : stopped("queued", entries, "the copy waits for its turn at the leaders");
     }
 
     private static CopyStatus stopped(String state, long entries, String reason) {
