@@ -50,7 +50,9 @@ final class RestoreFixture {
     enum Layout {
         SINGLE_BACKUP,
         BASE,
-        DELTAS
+        DELTAS,
+        /** In a base, whereas the erasure is in the base of another store. */
+        BEFORE_TAKEOVER
     }
 
     private Instant now = Instant.parse("2027-01-05T09:00:00Z");
@@ -59,6 +61,7 @@ final class RestoreFixture {
     private final TargetLocation location;
     private final Instant recoveryPoint;
     final State expected;
+    private boolean hasNewOwner;
 
     RestoreFixture(Layout layout, int segments, Path staging) throws IOException {
         location = TargetLocation.ofBucket(bucket, staging);
@@ -83,6 +86,7 @@ final class RestoreFixture {
             backUp(store, layout);
             recoveryPoint = now.minusSeconds(1);
             store.erase("person", 0, store.head("person"));
+            hasNewOwner = layout == Layout.BEFORE_TAKEOVER;
             backUp(store, layout);
         }
         MemoryDevice undisturbed = new MemoryDevice();
@@ -132,10 +136,14 @@ final class RestoreFixture {
                     new FollowOptions(
                             Optional.empty(),
                             OptionalLong.empty(),
-                            /* takesOver= */ false,
+                            /* takesOver= */ hasNewOwner,
                             /* skipsChecksums= */ false);
             new ContinuousBackup(location, options, () -> now, _ -> {})
-                    .advance(STORE, STORE.storeId(), source, BackupListener.NONE);
+                    .advance(
+                            STORE,
+                            hasNewOwner ? new UUID(1, 1) : STORE.storeId(),
+                            source,
+                            BackupListener.NONE);
         }
         now = now.plusSeconds(60);
     }

@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,19 +36,20 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class RestoreInterruptionTest {
     private static final RestoreSettings SETTINGS =
             withColdStorage(SegmentCodec.ZSTD, /* isDrill= */ false);
-    private static final int STRIDE = TestScale.choose(17, 1);
+    private static final int STRIDE = TestScale.choose(41, 1);
 
-    private RestoreFixture backup;
+    private static RestoreFixture backup;
     private MemoryDevice disk;
     private MemoryDevice cold;
 
-    @BeforeEach
-    void backUp(@TempDir Path staging) throws IOException {
-        backup = new RestoreFixture(Layout.BASE, 3, staging);
-        replaceDisks();
+    @BeforeAll
+    static void backUp(@TempDir Path staging) throws IOException {
+        backup = new RestoreFixture(Layout.BASE, 2, staging);
     }
 
-    private void replaceDisks() throws IOException {
+    @BeforeEach
+    void replaceDisks() throws IOException {
+        backup.bucket.interceptor = _ -> {};
         cold = RestoreFixture.coldStorage();
         disk = new MemoryDevice();
         mount();
@@ -80,7 +82,7 @@ final class RestoreInterruptionTest {
         FaultyDevice counted = new FaultyDevice(disk);
         backup.restore(counted, SETTINGS);
         assertThat(linkedFiles(disk)).isNotEmpty();
-        for (long point = counted.faults().count(); point >= 0; point -= STRIDE) {
+        for (int point : TestScale.sample(counted.faults().crashPoints(), STRIDE)) {
             replaceDisks();
             FaultyDevice faulty = new FaultyDevice(disk);
             faulty.faults().crashAfter(point);

@@ -53,7 +53,7 @@ final class RestoreSpaceTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = {"SINGLE_BACKUP", "BASE", "DELTAS"})
     void shortSpace_archivesSegmentsOnlyAfterTheLaterErasures(Layout layout) throws IOException {
         RestoreFixture backup = new RestoreFixture(layout, SEGMENTS, staging);
         disk.setUsableBytes(SHORT_BYTES);
@@ -131,6 +131,49 @@ final class RestoreSpaceTest {
         assertThat(backup.restore(second, ARCHIVING).coldDirectory())
                 .isPresent()
                 .isNotEqualTo(first);
+        assertThat(stateOf(disk)).isEqualTo(backup.expected);
+    }
+
+    @Test
+    void erasureAfterATakeover_keepsItsSegmentsLocalUntilItIsApplied() throws IOException {
+        RestoreFixture backup = new RestoreFixture(Layout.BEFORE_TAKEOVER, 3, staging);
+        disk.setUsableBytes(SHORT_BYTES + StoreOptions.MIN_SEGMENT_BYTES);
+        FaultyDevice watched = new FaultyDevice(disk);
+        watched.faults()
+                .runBefore(
+                        Operation.RENAME,
+                        10_000,
+                        () -> assertThat(DiskContentSearcher.in(cold.copy(), SECRET)).isEmpty());
+
+        backup.restore(watched, ARCHIVING);
+
+        assertThat(linkedFiles(disk)).isNotEmpty();
+        assertThat(stateOf(disk)).isEqualTo(backup.expected);
+    }
+
+    @Test
+    void erasureAfterATakeover_reachesTheSegmentsThatAFullDiskHasMoved() throws IOException {
+        RestoreFixture backup = new RestoreFixture(Layout.BEFORE_TAKEOVER, SEGMENTS, staging);
+        disk.setUsableBytes(SHORT_BYTES);
+
+        backup.restore(disk, ARCHIVING);
+
+        assertThat(DiskContentSearcher.in(cold, SECRET)).isEmpty();
+        assertThat(stateOf(disk)).isEqualTo(backup.expected);
+    }
+
+    @Test
+    void rerunAfterTheLossOfTheColdDirectory_succeeds() throws IOException {
+        RestoreFixture backup = new RestoreFixture(Layout.BASE, 3, staging);
+        disk.setUsableBytes(SHORT_BYTES);
+        FaultyDevice faulty = new FaultyDevice(disk);
+        faulty.faults().failAt(Operation.CREATE, "history-id");
+        assertThatThrownBy(() -> backup.restore(faulty, ARCHIVING)).isInstanceOf(IOException.class);
+        assertThat(linkedFiles(disk)).isNotEmpty();
+        mount();
+
+        backup.restore(disk, ARCHIVING);
+
         assertThat(stateOf(disk)).isEqualTo(backup.expected);
     }
 

@@ -18,6 +18,7 @@ import io.sierra.storage.backup.internal.restore.RestoreSettings;
 import io.sierra.storage.backup.internal.restore.RestoreSpace;
 import io.sierra.storage.backup.internal.restore.RestoreWorkers;
 import io.sierra.storage.backup.internal.restore.SegmentPipeline;
+import io.sierra.storage.backup.internal.restore.SpooledErasures;
 import io.sierra.storage.backup.internal.restore.TombstoneReplayer;
 import io.sierra.storage.backup.internal.restore.TombstoneSpool;
 import io.sierra.storage.backup.internal.restore.UnfinishedStoreDevice;
@@ -104,9 +105,17 @@ public final class RestoreAttempt {
             if (!salvages) {
                 backup.requireUsable();
             }
+
+            ColdStorageMover cold =
+                    new ColdStorageMover(device, store.storeId(), settings, early, listener);
+            if (device.exists("buckets") && !settings.mayArchive() && device.totalBytes() > 0) {
+                // A rerun that lacks the settings must not delete the work of the earlier run.
+                new RestoreSpace(device, settings, cold, backup, Set.of(), device.totalBytes())
+                        .requireFit();
+            }
             Set<SegmentCopy> kept = directory.keepSegmentsOf(manifest, settings, workers);
-            ColdStorageMover cold = new ColdStorageMover(device, store.storeId(), settings, early);
-            RestoreSpace space = new RestoreSpace(device, settings, cold, backup, kept);
+            RestoreSpace space =
+                    new RestoreSpace(device, settings, cold, backup, kept, device.usableBytes());
             plan(space, hasDeltas ? points.bytesAfter(manifest) : 0, untilMillis);
             if (!kept.isEmpty()) {
                 listener.warning(
@@ -227,6 +236,7 @@ public final class RestoreAttempt {
         Map<Integer, String> offlineReasons;
         try (TombstoneSpool spool = new TombstoneSpool(device, shardRecords())) {
             boolean hasErased = applyLaterErasures(spool, segments.rewritingDevice());
+            cold.onAllErasuresApplied();
             offlineReasons = segments.finish(manifest);
             if (hasErased || early.hasErased()) {
                 store = store.withAlso(Features.ERASURES); // the backup may predate all erasures
@@ -265,7 +275,8 @@ public final class RestoreAttempt {
                         source, device, manifest, listener, deletions, spool, problems::add);
         later.scanAll();
         return deletions != LaterDeletions.NONE
-                && later.applyErasures(manifest.segments(), segments);
+                && new SpooledErasures(spool, manifest, listener)
+                        .applyTo(manifest.segments(), segments);
     }
 
     private void writeTombstones(TombstoneSpool spool, ColdStorageMover cold) throws IOException {

@@ -522,7 +522,7 @@ public final class UndoneErasures {
     }
 
     /** Returns the erasures that the last takeover up to a backup saved. */
-    private List<Tombstone> load(String backupId) throws IOException {
+    public List<Tombstone> load(String backupId) throws IOException {
         List<Tombstone> loaded = new ArrayList<>();
         List<String> names = fileNames();
         if (names.isEmpty()) {

@@ -3,6 +3,7 @@ package io.sierra.storage.bucket;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.MetaFile;
+import io.sierra.storage.bucket.internal.ColdStorageRoot;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.WritePace;
 import io.sierra.storage.io.Device;
@@ -10,6 +11,7 @@ import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -138,9 +140,10 @@ public final class OfflineBucket implements AutoCloseable {
      */
     public static void deleteColdFiles(Device device, SegmentId segment, boolean keepsLinked)
             throws IOException {
-        List<ArchivedFile> files = new ArrayList<>(ArchiveNotes.of(device, segment));
-        device.linkTarget(segment.dataFile()).map(ArchivedFile::new).ifPresent(files::add);
-        for (ArchivedFile file : files) {
+        for (ArchivedFile file : coldFilesOf(device, segment)) {
+            if (isDirectoryDeleted(device, file)) {
+                continue;
+            }
             file.requireOwner(device, NOT_THE_OWNER);
             if (!keepsLinked || !file.isLinkedIn(device, segment)) {
                 file.delete(device);
@@ -148,10 +151,24 @@ public final class OfflineBucket implements AutoCloseable {
         }
     }
 
-    /** Returns the directory in cold storage that holds a segment; empty for a local segment. */
-    public Optional<String> coldDirectoryOf(SegmentId segment) throws IOException {
-        return device.linkTarget(segment.dataFile())
-                .map(target -> new ArchivedFile(target).directoryPath());
+    private static List<ArchivedFile> coldFilesOf(Device device, SegmentId segment)
+            throws IOException {
+        List<ArchivedFile> files = new ArrayList<>(ArchiveNotes.of(device, segment));
+        device.linkTarget(segment.dataFile()).map(ArchivedFile::new).ifPresent(files::add);
+        return files;
+    }
+
+    /** Throws on an empty mount point, which only hides the directory. */
+    private static boolean isDirectoryDeleted(Device device, ArchivedFile file) throws IOException {
+        Path directory = Path.of(file.directoryPath());
+        return !ColdStorageRoot.open(device, String.valueOf(directory.getParent()))
+                .exists(String.valueOf(directory.getFileName()));
+    }
+
+    /** Returns the directory in cold storage that has a copy of a segment, if any. */
+    public static Optional<String> coldDirectoryOf(Device device, SegmentId segment)
+            throws IOException {
+        return coldFilesOf(device, segment).stream().findFirst().map(ArchivedFile::directoryPath);
     }
 
     @Override

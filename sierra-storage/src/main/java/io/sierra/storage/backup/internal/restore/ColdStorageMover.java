@@ -4,12 +4,14 @@ import io.sierra.storage.EventStore;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.archive.internal.RestoreDrillGuard;
+import io.sierra.storage.backup.BackupListener;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketArchive;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.OfflineBucket;
+import io.sierra.storage.bucket.internal.ColdStorageRoot;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.time.Duration;
@@ -23,14 +25,15 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Moves restored segments to cold storage, oldest first. After a failed move, the restore continues
- * as far as the local disk allows. Not thread-safe.
+ * Moves restored segments to cold storage, oldest first. After repeated failures, the restore
+ * continues as far as the local disk allows. Not thread-safe.
  */
 public final class ColdStorageMover {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(10);
+    private static final int MAX_CONSECUTIVE_FAILURES = 3;
 
     /** An age that no segment reaches, so that segments move only while space is short. */
     private static final Duration NEVER = Duration.ofDays(1_000_000);
@@ -43,13 +46,28 @@ public final class ColdStorageMover {
             new TreeMap<>(SegmentPipeline.OLDEST_FIRST);
     private final Map<SegmentId, Move> inGracePeriod = new HashMap<>();
 
-    /** Why no segment can move; empty if segments can move, and null until the first check. */
-    private @Nullable String obstacle;
+    /** The segments that stay local, because erasures that are not matched yet may concern them. */
+    private final NavigableMap<SegmentId, BucketArchive> heldBack =
+            new TreeMap<>(SegmentPipeline.OLDEST_FIRST);
+
+    private final BackupListener listener;
+    private boolean areAllErasuresApplied;
+    private boolean hasNamedDirectory;
+    private boolean hasCheckedDirectory;
+    private int failures;
+
+    /** Why no segment can move; empty if segments can move. */
+    private String obstacle = "";
 
     private record Move(BucketArchive archive, long lengthBytes) {}
 
     public ColdStorageMover(
-            Device device, UUID storeId, RestoreSettings settings, EarlyErasures erasures) {
+            Device device,
+            UUID storeId,
+            RestoreSettings settings,
+            EarlyErasures erasures,
+            BackupListener listener) {
+        this.listener = listener;
         this.device = device;
         this.storeId = storeId;
         this.settings = settings;
@@ -58,7 +76,8 @@ public final class ColdStorageMover {
 
     /** Returns why no segment can move, with the remedy, or an empty string. */
     String obstacle() {
-        if (obstacle == null) {
+        if (!hasCheckedDirectory) {
+            hasCheckedDirectory = true;
             obstacle = findObstacle();
         }
         return obstacle;
@@ -84,13 +103,7 @@ public final class ColdStorageMover {
     }
 
     private Device open() throws IOException {
-        Device archive = device.outside(Objects.requireNonNull(settings.coldDirectory()));
-        if (!archive.exists(Archiver.MARKER)) {
-            throw new UnreachableException(
-                    "%s does not exist: mount the cold storage directory, or create this file to initialize a new one"
-                            .formatted(archive.describe(Archiver.MARKER)));
-        }
-        return archive;
+        return ColdStorageRoot.open(device, Objects.requireNonNull(settings.coldDirectory()));
     }
 
     /** Returns the space that cold storage offers to this restore. */
@@ -132,6 +145,7 @@ public final class ColdStorageMover {
     /** Withdraws a segment whose file has just been moved or replaced, and tracks its new copy. */
     void onChanged(SegmentId segment, BucketArchive archive) throws IOException {
         candidates.remove(segment);
+        heldBack.remove(segment);
         inGracePeriod.remove(segment);
         if (archive.isPending(segment.segmentNumber())) {
             try (DeviceFile file = device.openForReading(segment.dataFile())) {
@@ -150,16 +164,77 @@ public final class ColdStorageMover {
         if (candidates.isEmpty() || !obstacle().isEmpty()) {
             return false;
         }
-        SegmentId segment = candidates.firstKey();
-        BucketArchive archive = candidates.firstEntry().getValue();
-        erasures.applyTo(segment);
+        Map.Entry<SegmentId, BucketArchive> oldest = candidates.pollFirstEntry();
+        if (areAllErasuresApplied || erasures.applyTo(oldest.getKey())) {
+            move(oldest.getKey(), oldest.getValue());
+        } else {
+            heldBack.put(oldest.getKey(), oldest.getValue());
+        }
+        return true;
+    }
+
+    /**
+     * Moves a held-back segment, as the last alternative to a full disk. Returns false if none can
+     * move.
+     */
+    boolean moveHeldBack() throws IOException {
+        if (heldBack.isEmpty() || !obstacle().isEmpty()) {
+            return false;
+        }
+        Map.Entry<SegmentId, BucketArchive> oldest = heldBack.pollFirstEntry();
+        warn(
+                "the disk is nearly full, so %s moves to cold storage before all later erasures are known; the restore applies them to that file at its end"
+                        .formatted(oldest.getKey().dataFile()));
+        move(oldest.getKey(), oldest.getValue());
+        return true;
+    }
+
+    public void onAllErasuresApplied() {
+        areAllErasuresApplied = true;
+        candidates.putAll(heldBack);
+        heldBack.clear();
+    }
+
+    private void move(SegmentId segment, BucketArchive archive) throws IOException {
         try {
             archive.move(segment.segmentNumber(), () -> false);
         } catch (IOException e) {
-            obstacle = describe(e);
+            onFailure(segment, archive, describe(e));
+            pause(RETRY_INTERVAL);
+            return;
+        }
+        if (archive.has(segment.segmentNumber())) {
+            failures = 0;
         }
         onChanged(segment, archive);
-        return true;
+        if (!hasNamedDirectory) {
+            hasNamedDirectory = true;
+            OfflineBucket.coldDirectoryOf(device, segment)
+                    .ifPresent(directory ->
+                            warn(
+                                    "disk space is short: moving the oldest segments to "
+                                            + directory));
+        }
+    }
+
+    private void onFailure(SegmentId segment, BucketArchive archive, String problem) {
+        warn(problem);
+        offer(segment, archive);
+        if (++failures >= MAX_CONSECUTIVE_FAILURES) {
+            obstacle = problem;
+        }
+    }
+
+    private void warn(String message) {
+        synchronized (listener) { // the workers report their progress meanwhile
+            listener.warning(message);
+        }
+    }
+
+    /** Never pauses for longer than the grace period. */
+    private void pause(Duration duration) {
+        LockSupport.parkNanos(
+                Collections.min(List.of(duration, settings.timing().grace())).toNanos());
     }
 
     /** Verifies and links the copies whose grace period has passed. */
@@ -176,10 +251,14 @@ public final class ColdStorageMover {
             return;
         }
         inGracePeriod.remove(segment);
-        if (!move.archive.has(segment.segmentNumber())) {
-            obstacle =
+        if (move.archive.has(segment.segmentNumber())) {
+            failures = 0;
+        } else {
+            onFailure(
+                    segment,
+                    move.archive,
                     "a copy in archive.directory was missing or differed after the grace period:"
-                            + " check the mount";
+                            + " check the mount");
         }
     }
 
@@ -187,10 +266,8 @@ public final class ColdStorageMover {
     void awaitOne() throws IOException {
         int before = inGracePeriod.size();
         settle();
-        long pauseNanos =
-                Collections.min(List.of(POLL_INTERVAL, settings.timing().grace())).toNanos();
         while (before > 0 && inGracePeriod.size() == before) {
-            LockSupport.parkNanos(pauseNanos);
+            pause(POLL_INTERVAL);
             settle();
         }
     }

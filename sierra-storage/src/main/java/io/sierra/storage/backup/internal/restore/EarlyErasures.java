@@ -16,14 +16,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Applies later erasures to a segment before that segment moves to cold storage, when the rest of
  * the store is not restored yet. Searches the target at the first use.
  *
- * <p>The erasures of another chain of deltas can be matched only with the complete store. The final
- * {@link LaterTombstoneScanner} applies those erasures, which replaces the affected cold files.
+ * <p>The erasures of another chain of deltas can be matched only with the complete store, so this
+ * class only detects the segments that such erasures may concern.
  */
 public final class EarlyErasures implements Closeable {
     private final BackupTarget source;
@@ -33,7 +32,8 @@ public final class EarlyErasures implements Closeable {
     private final boolean hasDeltas;
     private final Device view;
     private final TombstoneSpool spool;
-    private @Nullable LaterTombstoneScanner scanner;
+    private final TombstoneSpool undecided;
+    private boolean hasScanned;
     private boolean hasErased;
 
     public EarlyErasures(
@@ -50,6 +50,9 @@ public final class EarlyErasures implements Closeable {
         this.hasDeltas = hasDeltas;
         this.view = new BackupView(device, source.device(), backup);
         this.spool = new TombstoneSpool(view, shardRecords);
+        this.undecided =
+                new TombstoneSpool(
+                        new RedirectedDevice(device, path -> path + "-undecided"), shardRecords);
     }
 
     /** Reads the segments from the target, and gives temporary files names of their own. */
@@ -84,13 +87,13 @@ public final class EarlyErasures implements Closeable {
         }
     }
 
-    /** Removes the erased contents from an intact, sealed segment. */
-    void applyTo(SegmentId segment) throws IOException {
+    /** Erases from an intact, sealed segment. Returns false if further erasures may follow. */
+    boolean applyTo(SegmentId segment) throws IOException {
         if (deletions == LaterDeletions.NONE) {
-            return;
+            return true;
         }
-        if (scanner == null) {
-            scanner = scan();
+        if (!hasScanned) {
+            scan();
         }
         SegmentCopy local =
                 new SegmentCopy(
@@ -101,26 +104,27 @@ public final class EarlyErasures implements Closeable {
                                 .previousDataEnd(),
                         /* sha256= */ "",
                         /* damages= */ List.of());
-        hasErased |= scanner.applyErasures(List.of(local), device);
+        hasErased |=
+                new SpooledErasures(spool, backup, BackupListener.NONE)
+                        .applyTo(List.of(local), device);
+        return !new SpooledErasures(undecided, backup, BackupListener.NONE)
+                .mayConcern(local, device);
     }
 
-    /** Reports nothing, because the final search finds the same problems. */
-    private LaterTombstoneScanner scan() throws IOException {
-        LaterTombstoneScanner later =
-                new LaterTombstoneScanner(
-                        source,
-                        view,
-                        backup,
-                        BackupListener.NONE,
-                        LaterDeletions.ERASURES,
-                        spool,
-                        _ -> {});
+    private void scan() throws IOException {
         if (hasDeltas) {
-            later.scanOwnChain();
+            scannerInto(spool).scanOwnChain();
+            scannerInto(undecided).scanOtherChains();
         } else {
-            later.scanAll();
+            scannerInto(spool).scanAll();
         }
-        return later;
+        hasScanned = true;
+    }
+
+    /** The scanner reports nothing, because the final search finds the same problems. */
+    private LaterTombstoneScanner scannerInto(TombstoneSpool found) throws IOException {
+        return new LaterTombstoneScanner(
+                source, view, backup, BackupListener.NONE, LaterDeletions.ERASURES, found, _ -> {});
     }
 
     public boolean hasErased() {
@@ -129,6 +133,8 @@ public final class EarlyErasures implements Closeable {
 
     @Override
     public void close() throws IOException {
-        spool.close();
+        try (undecided) {
+            spool.close();
+        }
     }
 }

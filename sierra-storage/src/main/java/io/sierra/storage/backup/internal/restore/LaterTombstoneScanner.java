@@ -19,21 +19,16 @@ import io.sierra.storage.backup.internal.restore.TombstoneSpool.Snapshot;
 import io.sierra.storage.backup.internal.restore.TombstoneSpool.Tombstone;
 import io.sierra.storage.backup.internal.targets.BackupId;
 import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.erase.OrderFields;
-import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.internal.SnapshotStreamNaming;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameWalk;
-import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,8 +39,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the tombstones in backups newer than the one being restored, and applies their erasures to
- * the restored segments, so that erased data does not come back.
+ * Finds the tombstones in backups newer than the one being restored, so that erased data does not
+ * come back.
  *
  * <p>A target may hold backups of a store that diverged after a restore. Its tombstones then name
  * versions that are different events in this history, or were never erased in it. So only backups
@@ -150,18 +145,42 @@ public final class LaterTombstoneScanner {
 
     /** Collects only the tombstones of the deltas that continue the backup without a break. */
     void scanOwnChain() throws IOException {
-        long end = Long.MAX_VALUE;
-        for (BackupManifest later : contents.readable()) {
-            if (later.id().compareTo(manifest.id()) > 0
-                    && BackupId.isBase(later.id())
-                    && !(points.isFolded(later.id()) && points.haveSameHistory(manifest, later))) {
-                end = BackupId.deltaOf(later.id());
-                break;
-            }
-        }
+        long end =
+                basesOfLaterChains().stream()
+                        .findFirst()
+                        .map(base -> BackupId.deltaOf(base.id()))
+                        .orElse(Long.MAX_VALUE);
         ScanResult chain = new ScanResult();
         points.scanChain(manifest.id(), end, sinkInto(chain), this::reportUnreadable);
         spool.accept(chain.records);
+    }
+
+    /** Collects what {@link #scanOwnChain} omits, whether or not these tombstones apply here. */
+    void scanOtherChains() throws IOException {
+        ScanResult found = new ScanResult();
+        for (UndoneErasures.Tombstone undone :
+                new UndoneErasures(source, this::reportUnreadable).load(manifest.id())) {
+            spool.add(found.records, Tombstone.FOREIGN, undone.covered(), undone.payload());
+        }
+        for (BackupManifest later : basesOfLaterChains()) {
+            spool.accept(scanUnshared(later, manifest).records);
+            scanDeltas(later, found);
+        }
+        spool.accept(found.records);
+    }
+
+    private List<BackupManifest> basesOfLaterChains() throws IOException {
+        List<BackupManifest> bases = new ArrayList<>();
+        for (BackupManifest later : contents.readable()) {
+            if (later.id().compareTo(manifest.id()) > 0
+                    && BackupId.isBase(later.id())
+                    && !(bases.isEmpty()
+                            && points.isFolded(later.id())
+                            && points.haveSameHistory(manifest, later))) {
+                bases.add(later);
+            }
+        }
+        return bases;
     }
 
     /** Collects the tombstones of later backups, reading only the segments that differ. */
@@ -525,99 +544,5 @@ public final class LaterTombstoneScanner {
                 frame.eventIdLeastSignificantBits(),
                 TimeUnit.NANOSECONDS.toMillis(frame.timestampNanos()),
                 frame.streamVersion());
-    }
-
-    /** Removes the erased contents from the restored segments; returns true if there were any. */
-    public boolean applyErasures(List<SegmentCopy> segments, Device device) throws IOException {
-        long nowNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
-        boolean isChanged = false;
-        int count = 0;
-        for (int shard = 0; shard < spool.erasureShards(); shard++) {
-            ShardErasures erasures = erasuresIn(shard);
-            count += erasures.count;
-            for (SegmentCopy copy : segments) {
-                isChanged |= erasures.count > 0 && apply(erasures, copy, device, nowNanos);
-            }
-        }
-        if (count > 0) {
-            listener.erased(count);
-        }
-        return isChanged;
-    }
-
-    /** The erasures of one shard of the spool. */
-    private static final class ShardErasures {
-        private final Erasures exact = new Erasures();
-
-        /** These ranges may span a stream that has the same id and another partition key. */
-        private final Map<RestoredStream, List<Erasure>> widened = new HashMap<>();
-
-        private int count;
-
-        void add(Tombstone tombstone) {
-            count++;
-            if (tombstone.covered().equals(tombstone.erasure())) {
-                exact.add(tombstone.covered().withNumber(count));
-            } else {
-                widened.computeIfAbsent(tombstone.stream(), _ -> new ArrayList<>(1))
-                        .add(tombstone.covered());
-            }
-        }
-
-        boolean covers(FrameReader event) {
-            var stream =
-                    new RestoredStream(event.partitionId(), event.streamId(), event.partitionKey());
-            for (Erasure range : widened.getOrDefault(stream, List.of())) {
-                if (range.firstVersion() <= event.streamVersion()
-                        && event.streamVersion() <= range.lastVersion()
-                        && event.partitionSequence() <= range.lastSequence()) {
-                    return true;
-                }
-            }
-            return exact.concern(event);
-        }
-    }
-
-    private ShardErasures erasuresIn(int shard) throws IOException {
-        ShardErasures erasures = new ShardErasures();
-        Set<Tombstone> distinct = new HashSet<>();
-        spool.read(
-                shard,
-                spool.erasureShards(),
-                tombstone -> {
-                    if (tombstone.erasure().expiry() == null && distinct.add(tombstone)) {
-                        erasures.add(tombstone);
-                    }
-                },
-                _ -> {});
-        return erasures;
-    }
-
-    private boolean apply(ShardErasures erasures, SegmentCopy copy, Device device, long nowNanos)
-            throws IOException {
-        try {
-            return rewrite(erasures, copy, device, nowNanos);
-        } catch (CorruptSegmentException e) {
-            if (copy.damages().isEmpty()) {
-                throw e;
-            }
-            listener.skipped("cannot erase events from a corrupt file: " + e.getMessage());
-            return false;
-        }
-    }
-
-    private boolean rewrite(ShardErasures erasures, SegmentCopy copy, Device device, long nowNanos)
-            throws IOException {
-        SegmentId id = manifest.idOf(copy);
-        SegmentEraser eraser = new SegmentEraser(id, erasures::covers, /* isDead= */ _ -> false);
-        if (!copy.damages().isEmpty()) {
-            var _ = eraser.passingDamage();
-        }
-        boolean isNeeded =
-                eraser.isNeeded(device.openForReading(id.dataFile()), copy.lengthBytes());
-        if (isNeeded) {
-            RestoreDirectory.rewrite(device, id, copy.lengthBytes(), eraser, nowNanos);
-        }
-        return isNeeded;
     }
 }

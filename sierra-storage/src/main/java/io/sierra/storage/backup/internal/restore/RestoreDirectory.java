@@ -8,6 +8,7 @@ import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.backup.internal.targets.Sha256;
 import io.sierra.storage.bucket.OfflineBucket;
 import io.sierra.storage.erase.SegmentEraser;
+import io.sierra.storage.internal.BulkWriteRule;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -15,6 +16,7 @@ import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -94,7 +96,33 @@ public record RestoreDirectory(Device device) {
         }
         workers.awaitAll();
         deleteExcept(keptPaths);
+        if (settings.compresses() || settings.mayArchive()) {
+            freeWorkingSpace(backup, kept);
+        }
         return kept;
+    }
+
+    /**
+     * Gives up the newest local segments if an earlier run has left no space to compress or index.
+     */
+    private void freeWorkingSpace(BackupManifest backup, Set<SegmentCopy> kept) throws IOException {
+        BulkWriteRule rule = BulkWriteRule.of(device, backup.store().segmentSizeBytes());
+        for (SegmentCopy copy :
+                kept.stream()
+                        .sorted(
+                                Comparator.comparing(
+                                        backup::idOf, SegmentPipeline.OLDEST_FIRST.reversed()))
+                        .toList()) {
+            if (rule.decide(device.usableBytes(), 0, /* canFreeSpace= */ true)
+                    == BulkWriteRule.Decision.WRITE) {
+                return;
+            }
+            String path = backup.idOf(copy).dataFile();
+            if (device.linkTarget(path).isEmpty()) {
+                device.delete(path);
+                kept.remove(copy);
+            }
+        }
     }
 
     private boolean isReusable(String path, SegmentCopy copy, RestoreSettings settings)

@@ -25,7 +25,7 @@ public record RestoreSettings(
         return codec != SegmentCodec.NONE;
     }
 
-    boolean mayArchive() {
+    public boolean mayArchive() {
         return coldDirectory != null && !isDrill;
     }
 

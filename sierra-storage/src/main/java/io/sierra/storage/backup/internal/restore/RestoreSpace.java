@@ -24,18 +24,18 @@ public final class RestoreSpace {
     /** The part of {@link #plainBytes} that may not end up in the store. */
     private long uncertainBytes;
 
-    /** Measures the free space, and the segments that an earlier run has not left. */
+    /** Measures the segments that an earlier run has not left. */
     public RestoreSpace(
             Device device,
             RestoreSettings settings,
             ColdStorageMover cold,
             BackupSegments backup,
-            Set<SegmentCopy> kept)
-            throws IOException {
+            Set<SegmentCopy> kept,
+            long usableBytes) {
         this.device = device;
         this.settings = settings;
         this.cold = cold;
-        this.usableBytes = device.usableBytes();
+        this.usableBytes = usableBytes;
         for (SegmentCopy copy : backup.manifest().segments()) {
             if (!kept.contains(copy)) {
                 BackupSegments.StoredFile file = backup.fileOf(copy);
@@ -77,7 +77,10 @@ public final class RestoreSpace {
         lines.add(
                 "not enough disk space in %s: the backup has %,d bytes to restore, plus indexes, but only %,d are free"
                         .formatted(device.describe(""), dataBytes, usableBytes));
-        lines.add("use a larger volume, or pass the settings of the server with --config");
+        lines.add(
+                settings.compresses() || settings.coldDirectory() != null
+                        ? "use a larger volume"
+                        : "use a larger volume, or pass the settings of the server with --config");
         if (!settings.compresses() && plainBytes > 0) {
             lines.add(
                     "set segment.codec = \"zstd\" (SIERRA_SEGMENT_CODEC=zstd) to compress the"

@@ -106,17 +106,21 @@ public final class SegmentPipeline implements AutoCloseable {
             buckets.add(new OfflineBucket(device, store, id, manifest.segmentsOf(id).size()));
             cold.configure(buckets.getLast().archive());
         }
-        kept.forEach(copy -> onCopied(backup, copy));
-        List<SegmentCopy> missing =
+
+        List<SegmentCopy> oldestFirst =
                 manifest.segments().stream()
-                        .filter(copy -> !kept.contains(copy))
                         .sorted(Comparator.comparing(manifest::idOf, OLDEST_FIRST))
                         .toList();
-        for (SegmentCopy copy : missing) {
+        for (SegmentCopy copy : oldestFirst) {
             while (workers.isSaturated()) {
                 awaitTask();
             }
-            startDownload(backup, copy);
+            if (kept.contains(copy)) {
+                awaitSpace(0); // for the index
+                onCopied(backup, copy);
+            } else {
+                startDownload(backup, copy);
+            }
         }
         drain();
     }
@@ -147,9 +151,11 @@ public final class SegmentPipeline implements AutoCloseable {
     }
 
     /** Runs on any thread. A listener need not be thread-safe. */
-    private synchronized void report(long lengthBytes) {
+    private void report(long lengthBytes) {
         workers.requireOpen();
-        listener.read(lengthBytes);
+        synchronized (listener) {
+            listener.read(lengthBytes);
+        }
     }
 
     private void onCopied(BackupSegments backup, SegmentCopy copy) {
@@ -242,7 +248,11 @@ public final class SegmentPipeline implements AutoCloseable {
         while (true) {
             archiveWhileShort(lengthBytes);
             boolean canFreeSpace = !workers.isIdle() || cold.pendingBytes() > 0;
-            if (decide(lengthBytes, canFreeSpace) != BulkWriteRule.Decision.WAIT) {
+            BulkWriteRule.Decision decision = decide(lengthBytes, canFreeSpace);
+            if (decision == BulkWriteRule.Decision.FULL && cold.moveHeldBack()) {
+                continue;
+            }
+            if (decision != BulkWriteRule.Decision.WAIT) {
                 return;
             }
             if (workers.isIdle()) {
@@ -398,7 +408,7 @@ public final class SegmentPipeline implements AutoCloseable {
     public Optional<String> coldDirectory() throws IOException {
         for (SegmentId segment : present) {
             if (bucketOf(segment).archive().has(segment.segmentNumber())) {
-                return bucketOf(segment).coldDirectoryOf(segment);
+                return OfflineBucket.coldDirectoryOf(device, segment);
             }
         }
         return Optional.empty();
