@@ -9,6 +9,7 @@ import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketArchive;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.internal.ArchiveTiming;
+import io.sierra.storage.bucket.internal.ColdStorageRoot;
 import io.sierra.storage.bucket.internal.StallDetector;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.internal.PeriodicTask;
@@ -50,7 +51,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Archiver implements AutoCloseable {
     /** Name of the marker file that distinguishes cold storage from an empty mount point. */
-    public static final String MARKER = "sierradb-archive";
+    public static final String MARKER = ColdStorageRoot.MARKER;
 
     private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
 
@@ -335,13 +336,7 @@ public final class Archiver implements AutoCloseable {
     }
 
     private Device openArchive() throws IOException {
-        Device archive = device.outside(Objects.requireNonNull(options.directory()));
-        if (!archive.exists(MARKER)) {
-            throw new UnreachableException(
-                    "%s does not exist: mount the cold storage directory, or create this file to initialize a new one"
-                            .formatted(archive.describe(MARKER)));
-        }
-        return archive;
+        return ColdStorageRoot.open(device, Objects.requireNonNull(options.directory()));
     }
 
     private void requireArchive(List<BucketStore> buckets) throws IOException {
