@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
 
 /**
  * Indexes, compresses and archives the sealed segments of a bucket that no store has opened yet.
@@ -26,7 +25,6 @@ import java.util.function.BooleanSupplier;
  */
 @Internal
 public final class OfflineBucket implements AutoCloseable {
-    private static final BooleanSupplier NEVER_CANCELLED = () -> false;
     private static final String NOT_THE_OWNER = "restore into an empty directory";
 
     private final Device device;
@@ -125,10 +123,10 @@ public final class OfflineBucket implements AutoCloseable {
     /** Renames a file over a segment's data file, and replaces any copy in cold storage. */
     public void replace(SegmentId segment, String path) throws IOException {
         try (BucketArchive.SegmentLock _ =
-                archive.lockSegment(segment.segmentNumber(), NEVER_CANCELLED)) {
+                archive.lockSegment(segment.segmentNumber(), () -> false)) {
             ArchiveNotes.beforeReplacing(device, segment);
             device.rename(path, segment.dataFile());
-            archive.afterErasing(segment, NEVER_CANCELLED);
+            archive.afterErasing(segment, () -> false);
         }
     }
 
