@@ -30,7 +30,7 @@ def wait_until(what: str, condition: Callable[[], object], seconds: float = 180)
 class LocalCluster:
     """Nodes with 256 MB of heap each. Leaving the context kills the nodes and deletes their data."""
 
-    def __init__(self, launcher: Path, port: int, parent: Path | None = None, **settings: object) -> None:
+    def __init__(self, launcher: Path, port: int, parent: Path | None = None, /, **settings: object) -> None:
         """Each setting names an environment variable, such as partition_count for SIERRA_PARTITION_COUNT."""
         self.launcher = launcher
         self.port = port

@@ -100,7 +100,7 @@ def copy_postgres(postgres: PostgreSql) -> float:
 
 
 def recover(work: Path, launcher: Path, options: argparse.Namespace) -> dict[str, float]:
-    with LocalCluster(launcher, options.port, parent=work, heap="768m") as cluster:
+    with LocalCluster(launcher, options.port, work, heap="768m") as cluster:
         figures = restore(cluster, work / "backup")
         figures["Fill two empty nodes, ms"] = 1_000 * seconds_of(lambda: start_and_fill(cluster, [0, 1, 2]))
         settle(Sierra.background_delay_seconds, options)

@@ -13,38 +13,49 @@ final class ArchiveReclaimer implements BulkWriteGate.Reclaimer {
 
     private final BulkWriteGate gate;
     private final Supplier<List<BucketStore>> buckets;
-    private final BooleanSupplier isWorking;
+    private final BooleanSupplier isStalled;
     private final Runnable startPass;
 
-    /** The number of segments when space was short, and the archiver had nothing more to copy. */
-    @Published private volatile long exhaustedAtSegments = NOT_EXHAUSTED;
+    /** Written only by the archiver's pass. */
+    @Published
+    private volatile LastPass last =
+            new LastPass(NOT_EXHAUSTED, /* awaitsCompaction= */ false, /* hasFailed= */ false);
 
-    @Published private volatile boolean awaitsCompaction;
+    /**
+     * What the archiver has found.
+     *
+     * @param exhaustedAtSegments the number of segments when space was short, and the archiver had
+     *     nothing more to copy
+     * @param hasFailed whether the pass failed before it had moved its segments
+     */
+    private record LastPass(
+            long exhaustedAtSegments, boolean awaitsCompaction, boolean hasFailed) {}
 
     ArchiveReclaimer(
             BulkWriteGate gate,
             Supplier<List<BucketStore>> buckets,
-            BooleanSupplier isWorking,
+            BooleanSupplier isStalled,
             Runnable startPass) {
         this.gate = gate;
         this.buckets = buckets;
-        this.isWorking = isWorking;
+        this.isStalled = isStalled;
         this.startPass = startPass;
     }
 
     /** Records that a pass over this many segments found nothing to copy, though space is short. */
     void onExhausted(long segments) {
-        exhaustedAtSegments = segments;
+        LastPass before = last;
+        last = new LastPass(segments, before.awaitsCompaction, before.hasFailed);
     }
 
     /** Records that only another pass can tell whether more segments can move. */
     void onPassNeeded() {
-        exhaustedAtSegments = NOT_EXHAUSTED;
+        onExhausted(NOT_EXHAUSTED);
     }
 
     @Override
     public boolean canFreeSpace() {
-        return isWorking.getAsBoolean()
+        return isWorking()
                 && (isPassNeeded()
                         || buckets.get().stream()
                                 .anyMatch(bucket -> bucket.archive().hasPending()));
@@ -52,23 +63,33 @@ final class ArchiveReclaimer implements BulkWriteGate.Reclaimer {
 
     @Override
     public void wake() {
-        if (isWorking.getAsBoolean() && (isPassNeeded() || hasPendingPastGrace())) {
+        if (isWorking() && (isPassNeeded() || hasPendingPastGrace())) {
             startPass.run();
         }
     }
 
     void setAwaitsCompaction(boolean awaits) {
-        awaitsCompaction = awaits;
+        LastPass before = last;
+        last = new LastPass(before.exhaustedAtSegments, awaits, before.hasFailed);
+    }
+
+    void setFailed(boolean hasFailed) {
+        LastPass before = last;
+        last = new LastPass(before.exhaustedAtSegments, before.awaitsCompaction, hasFailed);
+    }
+
+    private boolean isWorking() {
+        return !last.hasFailed && !isStalled.getAsBoolean();
     }
 
     @Override
     public boolean awaitsCompaction() {
-        return awaitsCompaction && isWorking.getAsBoolean();
+        return last.awaitsCompaction && isWorking();
     }
 
     @Override
     public boolean cannotArchive() {
-        return !isWorking.getAsBoolean();
+        return !isWorking();
     }
 
     boolean hasPendingPastGrace() {
@@ -76,6 +97,6 @@ final class ArchiveReclaimer implements BulkWriteGate.Reclaimer {
     }
 
     private boolean isPassNeeded() {
-        return exhaustedAtSegments != gate.segments();
+        return last.exhaustedAtSegments != gate.segments();
     }
 }

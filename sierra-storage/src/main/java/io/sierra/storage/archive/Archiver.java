@@ -93,9 +93,6 @@ public final class Archiver implements AutoCloseable {
 
     @Published private volatile ArchiveStatus status;
 
-    /** True if the last pass failed before it had moved its segments. */
-    @Published private volatile boolean cannotMove;
-
     /** When a segment was created and sealed, and the file offset after its last frame. */
     private record SegmentEnd(long createdMillis, long millis, long fileOffset) {}
 
@@ -148,10 +145,7 @@ public final class Archiver implements AutoCloseable {
                         Objects.requireNonNullElse(options.directory(), ""), 0, 0, 0, 0, 0, "");
         this.reclaimer =
                 new ArchiveReclaimer(
-                        store.bulkWrites(),
-                        this::openBuckets,
-                        () -> !cannotMove && !isStalled(),
-                        task::wake);
+                        store.bulkWrites(), this::openBuckets, this::isStalled, task::wake);
         if (options.directory() != null) {
             store.bulkWrites().add(reclaimer);
         }
@@ -229,9 +223,9 @@ public final class Archiver implements AutoCloseable {
     private void moveAndCheck(List<BucketStore> buckets) throws IOException {
         try {
             moveAll(buckets);
-            cannotMove = false;
+            reclaimer.setFailed(false);
         } catch (IOException | RuntimeException e) {
-            cannotMove = true;
+            reclaimer.setFailed(true);
             throw e;
         }
         // Check last, so that a store that fails these checks still frees its disk space.

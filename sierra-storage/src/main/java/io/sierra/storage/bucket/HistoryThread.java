@@ -1,15 +1,13 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.storage.concurrent.LowPriority;
-import io.sierra.storage.concurrent.Published;
+import java.util.ArrayDeque;
 import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,11 +17,12 @@ import org.jspecify.annotations.Nullable;
 final class HistoryThread implements Executor {
     private static final long IDLE_SECONDS = 10;
 
-    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-    private final Lock running = new ReentrantLock();
+    /** The tasks that wait for {@link #runNext}. */
+    private final Queue<Runnable> tasks = new ArrayDeque<>();
 
-    @Published private volatile @Nullable Executor thread;
-    @Published private volatile Runnable onResult = () -> {};
+    // Set before the first task, whose submission publishes both fields.
+    private @Nullable Executor thread;
+    private Runnable onResult = () -> {};
 
     /** Runs the tasks on a thread that exits when idle. Call before the first task. */
     void start(Runnable wakeUp) {
@@ -50,10 +49,10 @@ final class HistoryThread implements Executor {
 
     @Override
     public void execute(Runnable task) {
-        tasks.add(task);
-        Executor started = thread;
-        if (started != null) {
-            started.execute(this::runNext);
+        if (thread == null) {
+            tasks.add(task);
+        } else {
+            thread.execute(task);
         }
     }
 
@@ -64,26 +63,20 @@ final class HistoryThread implements Executor {
 
     /** Returns true if a task waits for the owner to call {@link #runNext}. */
     boolean needsOwner() {
-        return thread == null && !tasks.isEmpty();
+        return !tasks.isEmpty();
     }
 
     void runNext() {
-        running.lock();
-        try {
-            Runnable task = tasks.poll();
-            if (task != null) {
-                task.run();
-            }
-        } finally {
-            running.unlock();
-        }
+        tasks.remove().run();
     }
 
-    /** Returns once no task uses the bucket's files. Cancel the tasks first. */
+    /** Returns once no task reads the bucket's files. Cancel the tasks first. */
     void drain() {
-        do {
+        while (needsOwner()) {
             runNext();
-        } while (!tasks.isEmpty());
-        runNext(); // waits for a task that the thread has taken meanwhile
+        }
+        if (thread != null) {
+            CompletableFuture.runAsync(() -> {}, thread).join();
+        }
     }
 }

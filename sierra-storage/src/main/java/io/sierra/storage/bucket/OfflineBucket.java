@@ -4,7 +4,6 @@ import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.bucket.internal.ColdStorageRoot;
-import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.WritePace;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.log.UnconfirmedEntry;
@@ -18,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 
 /**
  * Indexes, compresses and archives the sealed segments of a bucket that no store has opened yet.
@@ -35,7 +35,8 @@ public final class OfflineBucket implements AutoCloseable {
     private final StreamKey users;
     private final Set<Integer> segmentsWithUsers = ConcurrentHashMap.newKeySet();
 
-    @Published private volatile boolean hasDeadlineRecords;
+    /** Only ever set, and read once all calls of {@link #index} have finished. */
+    private boolean hasDeadlineRecords;
 
     /** Opens a bucket whose first {@code segmentCount} segments may be in cold storage. */
     public OfflineBucket(Device device, MetaFile store, int bucketId, int segmentCount)

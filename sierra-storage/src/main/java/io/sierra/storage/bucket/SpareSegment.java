@@ -143,11 +143,8 @@ final class SpareSegment implements AutoCloseable {
     }
 
     /** Deletes the file to free its space, and prepares no other until the next segment. */
-    synchronized void release() {
-        if (state == State.PREPARING || state == State.READY) {
-            discard();
-        }
-        state = State.FAILED;
+    void release() {
+        abandon(State.FAILED);
     }
 
     /** Allows another attempt after a failure. Called when a new segment starts. */
@@ -242,9 +239,13 @@ final class SpareSegment implements AutoCloseable {
     }
 
     @Override
-    public synchronized void close() {
+    public void close() {
+        abandon(State.CLOSED);
+    }
+
+    private synchronized void abandon(State next) {
         boolean hasFile = state == State.PREPARING || state == State.READY;
-        state = State.CLOSED;
+        state = next;
         if (hasFile) {
             discard();
         }

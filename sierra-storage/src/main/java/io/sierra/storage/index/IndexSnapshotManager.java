@@ -34,8 +34,8 @@ final class IndexSnapshotManager {
         throw new IOException("the store is closed");
     }
 
-    /** Publishes the tables that recovery found. */
-    synchronized void start(List<IndexTable> tables) {
+    /** Publishes the tables that recovery found. Call before another thread can see this object. */
+    void start(List<IndexTable> tables) {
         replace(List.of(), tables.stream().sorted(NEWEST_FIRST).toList(), tables);
     }
 

@@ -2,6 +2,8 @@ package io.sierra.storage.internal;
 
 import io.sierra.storage.internal.BulkWriteRule.Decision;
 import java.time.InstantSource;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** Measures how fast a store receives history from other nodes, and why it pauses. Thread-safe. */
 public final class CopyMeter {
@@ -31,55 +33,67 @@ public final class CopyMeter {
 
     private record Totals(long millis, long entries, long bytes) {}
 
+    private record Progress(Totals latest, Totals windowStart, Totals previousWindowStart) {
+        static Progress startingAt(long millis) {
+            Totals zero = new Totals(millis, 0, 0);
+            return new Progress(zero, zero, zero);
+        }
+
+        Progress plus(long nowMillis, long entries, long bytes) {
+            Totals next = new Totals(nowMillis, latest.entries + entries, latest.bytes + bytes);
+            return nowMillis - windowStart.millis >= WINDOW_MILLIS
+                    ? new Progress(next, latest, windowStart)
+                    : new Progress(next, windowStart, previousWindowStart);
+        }
+
+        boolean isIdle(long nowMillis) {
+            return latest.entries == 0 || Math.abs(nowMillis - latest.millis) >= WINDOW_MILLIS;
+        }
+    }
+
+    private record State(Progress progress, Decision pause, long pausedMillis) {
+        Decision pauseAt(long nowMillis) {
+            return Math.abs(nowMillis - pausedMillis) < PAUSE_MILLIS ? pause : Decision.WRITE;
+        }
+    }
+
     private final InstantSource clock;
-    private Totals latest = new Totals(0, 0, 0);
-    private Totals windowStart = latest;
-    private Totals previousWindowStart = latest;
-    private Decision pause = Decision.WRITE;
-    private long pausedMillis;
+    private final AtomicReference<State> state =
+            new AtomicReference<>(new State(Progress.startingAt(0), Decision.WRITE, 0));
 
     CopyMeter(InstantSource clock) {
         this.clock = clock;
     }
 
-    synchronized void onCopied(long entries, long bytes) {
+    void onCopied(long entries, long bytes) {
         long now = clock.millis();
-        if (isIdle(now)) {
-            windowStart = new Totals(now, latest.entries, latest.bytes);
-            previousWindowStart = windowStart;
-        } else if (now - windowStart.millis >= WINDOW_MILLIS) {
-            previousWindowStart = windowStart;
-            windowStart = latest;
-        }
-        latest = new Totals(now, latest.entries + entries, latest.bytes + bytes);
+        state.updateAndGet(last -> {
+            Progress before = last.progress.isIdle(now) ? Progress.startingAt(now) : last.progress;
+            return new State(before.plus(now, entries, bytes), last.pause, last.pausedMillis);
+        });
     }
 
     /** A full disk stays the reason while the reclaimers briefly examine a new segment. */
-    synchronized void onDecision(Decision decision) {
+    void onDecision(Decision decision) {
         long now = clock.millis();
-        if (decision != Decision.WAIT || pauseAt(now) != Decision.FULL) {
-            pause = decision;
-            pausedMillis = now;
-        }
+        state.updateAndGet(last ->
+                decision == Decision.WAIT && last.pauseAt(now) == Decision.FULL
+                        ? last
+                        : new State(last.progress, decision, now));
     }
 
-    public synchronized Reading read() {
+    public Reading read() {
         long now = clock.millis();
-        if (isIdle(now)) {
-            return new Reading(0, 0, pauseAt(now));
+        State current = Objects.requireNonNull(state.get());
+        if (current.progress.isIdle(now)) {
+            return new Reading(0, 0, current.pauseAt(now));
         }
-        double seconds = Math.max(1, (now - previousWindowStart.millis) / SECOND_MILLIS);
+        Totals first = current.progress.previousWindowStart;
+        Totals latest = current.progress.latest;
+        double seconds = Math.max(1, (now - first.millis) / SECOND_MILLIS);
         return new Reading(
-                (latest.entries - previousWindowStart.entries) / seconds,
-                (latest.bytes - previousWindowStart.bytes) / seconds,
-                pauseAt(now));
-    }
-
-    private boolean isIdle(long nowMillis) {
-        return latest.entries == 0 || Math.abs(nowMillis - latest.millis) >= WINDOW_MILLIS;
-    }
-
-    private Decision pauseAt(long nowMillis) {
-        return Math.abs(nowMillis - pausedMillis) < PAUSE_MILLIS ? pause : Decision.WRITE;
+                (latest.entries - first.entries) / seconds,
+                (latest.bytes - first.bytes) / seconds,
+                current.pauseAt(now));
     }
 }

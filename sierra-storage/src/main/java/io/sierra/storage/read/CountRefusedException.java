@@ -12,7 +12,8 @@ public final class CountRefusedException extends IOException {
 
     /** Omits the stack trace, because this exception only becomes an error reply. */
     @Override
-    public synchronized Throwable fillInStackTrace() {
+    @SuppressWarnings("UnsynchronizedOverridesSynchronized") // accesses no state
+    public Throwable fillInStackTrace() {
         return this;
     }
 }

@@ -12,7 +12,8 @@ public final class ElsewhereException extends IOException {
 
     /** Omits the stack trace, because the read is simply retried on a thread that may block. */
     @Override
-    public synchronized Throwable fillInStackTrace() {
+    @SuppressWarnings("UnsynchronizedOverridesSynchronized") // accesses no state
+    public Throwable fillInStackTrace() {
         return this;
     }
 }

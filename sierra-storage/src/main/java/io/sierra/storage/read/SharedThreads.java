@@ -33,7 +33,8 @@ public final class SharedThreads {
 
         /** Omits the stack trace, because this exception is control flow. */
         @Override
-        public synchronized Throwable fillInStackTrace() {
+        @SuppressWarnings("UnsynchronizedOverridesSynchronized") // accesses no state
+        public Throwable fillInStackTrace() {
             return this;
         }
     }

@@ -182,7 +182,7 @@ public final class ColdStorageMover {
             return false;
         }
         Map.Entry<SegmentId, BucketArchive> oldest = heldBack.pollFirstEntry();
-        warn(
+        listener.warning(
                 "the disk is nearly full, so %s moves to cold storage before all later erasures are known; the restore applies them to that file at its end"
                         .formatted(oldest.getKey().dataFile()));
         move(oldest.getKey(), oldest.getValue());
@@ -211,23 +211,17 @@ public final class ColdStorageMover {
             hasNamedDirectory = true;
             OfflineBucket.coldDirectoryOf(device, segment)
                     .ifPresent(directory ->
-                            warn(
+                            listener.warning(
                                     "disk space is short: moving the oldest segments to "
                                             + directory));
         }
     }
 
     private void onFailure(SegmentId segment, BucketArchive archive, String problem) {
-        warn(problem);
+        listener.warning(problem);
         offer(segment, archive);
         if (++failures >= MAX_CONSECUTIVE_FAILURES) {
             obstacle = problem;
-        }
-    }
-
-    private void warn(String message) {
-        synchronized (listener) { // the workers report their progress meanwhile
-            listener.warning(message);
         }
     }
 

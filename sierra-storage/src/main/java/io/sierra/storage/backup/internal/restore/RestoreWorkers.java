@@ -2,7 +2,6 @@ package io.sierra.storage.backup.internal.restore;
 
 import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.internal.targets.ObjectDevice;
-import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.internal.HeapPlan;
 import java.io.IOException;
 import java.util.concurrent.BlockingQueue;
@@ -37,8 +36,6 @@ public final class RestoreWorkers implements AutoCloseable {
     private final ExecutorService indexers = pool("sierra-restore-index-", indexThreads);
     private final BlockingQueue<Completion> completions = new LinkedBlockingQueue<>();
     private int unfinished;
-
-    @Published private volatile boolean isClosed;
 
     interface Task<T> {
         T run() throws IOException;
@@ -82,7 +79,18 @@ public final class RestoreWorkers implements AutoCloseable {
 
     private <T> void submit(Executor pool, Task<T> task, Consumer<T> onResult) {
         unfinished++;
-        pool.execute(() -> completions.add(run(task, onResult)));
+        pool.execute(() -> {
+            Completion completion = run(task, onResult);
+            completions.add(() -> {
+                unfinished--;
+                completion.handle();
+            });
+        });
+    }
+
+    /** Lets a task run an action on the submitting thread, before the task's result is handled. */
+    void post(Runnable action) {
+        completions.add(action::run);
     }
 
     private <T> Completion run(Task<T> task, Consumer<T> onResult) {
@@ -109,9 +117,10 @@ public final class RestoreWorkers implements AutoCloseable {
     /** Waits for any task, and handles its result or throws its failure. */
     void awaitOne() throws IOException {
         try {
-            Completion completion = completions.take();
-            unfinished--;
-            completion.handle();
+            int before = unfinished;
+            while (unfinished == before) {
+                completions.take().handle();
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("the restore was interrupted", e);
@@ -125,12 +134,12 @@ public final class RestoreWorkers implements AutoCloseable {
     }
 
     boolean isClosed() {
-        return isClosed;
+        return downloads.isShutdown();
     }
 
     /** Ends the calling task if the restore has failed. */
     void requireOpen() {
-        if (isClosed) {
+        if (isClosed()) {
             throw new CancellationException();
         }
     }
@@ -138,7 +147,6 @@ public final class RestoreWorkers implements AutoCloseable {
     /** Cancels all tasks, and waits until no worker changes files. */
     @Override
     public void close() {
-        isClosed = true;
         downloads.close();
         indexers.close();
     }

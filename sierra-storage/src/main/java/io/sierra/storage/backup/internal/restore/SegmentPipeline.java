@@ -150,12 +150,10 @@ public final class SegmentPipeline implements AutoCloseable {
         return problems;
     }
 
-    /** Runs on any thread. A listener need not be thread-safe. */
+    /** Runs on a worker. A listener need not be thread-safe. */
     private void report(long lengthBytes) {
         workers.requireOpen();
-        synchronized (listener) {
-            listener.read(lengthBytes);
-        }
+        workers.post(() -> listener.read(lengthBytes));
     }
 
     private void onCopied(BackupSegments backup, SegmentCopy copy) {
@@ -218,7 +216,7 @@ public final class SegmentPipeline implements AutoCloseable {
         Long lengthBytes = unreported.remove(segment);
         if (lengthBytes != null) {
             indexedBytes += lengthBytes;
-            report(lengthBytes);
+            listener.read(lengthBytes);
         }
     }
 
@@ -328,7 +326,7 @@ public final class SegmentPipeline implements AutoCloseable {
                         buckets.get(id).indexInOrder(restored.segmentsOf(id).size() - 1));
             }
         }
-        report(Math.max(0, restored.lengthBytes() - indexedBytes));
+        listener.read(Math.max(0, restored.lengthBytes() - indexedBytes));
         awaitSpace(0);
         completeMoves();
         reportWarnings();
