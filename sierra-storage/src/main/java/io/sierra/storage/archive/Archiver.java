@@ -4,7 +4,6 @@ import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.internal.FractionalTime;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.archive.internal.RestoreDrillGuard;
-import io.sierra.storage.backup.SegmentCopier;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketArchive;
 import io.sierra.storage.bucket.BucketStore;
@@ -20,6 +19,7 @@ import io.sierra.storage.read.SegmentTimes;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.SegmentVerifier;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
@@ -472,7 +472,7 @@ public final class Archiver implements AutoCloseable {
         String path = due.segment.dataFile();
         List<String> found =
                 device.exists(path)
-                        ? SegmentCopier.verify(
+                        ? SegmentVerifier.verify(
                                 device,
                                 path,
                                 due.segment,

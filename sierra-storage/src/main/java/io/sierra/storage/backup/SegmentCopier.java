@@ -4,15 +4,9 @@ import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.backup.internal.targets.Sha256;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.FileWindow;
-import io.sierra.storage.io.PackedFile;
 import io.sierra.storage.io.UnreachableException;
-import io.sierra.storage.segment.CorruptSegmentException;
-import io.sierra.storage.segment.DamagedRange;
-import io.sierra.storage.segment.FrameSearch;
-import io.sierra.storage.segment.FrameWalk;
-import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.storage.segment.SegmentVerifier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -27,9 +21,6 @@ public final class SegmentCopier {
 
     /** Lets the disk write while other copies compute their checksums. */
     private static final long PARALLEL_SYNC_BYTES = 16L * CHUNK_BYTES;
-
-    /** Maximum number of corrupt ranges reported for one file. */
-    private static final int MAX_REPORTED_PROBLEMS = 20;
 
     private final LongConsumer bytesRead;
     private final long bytesPerSync;
@@ -128,34 +119,6 @@ public final class SegmentCopier {
     public static List<String> verify(
             Device device, String path, SegmentId segment, String name, long lengthBytes)
             throws IOException {
-        List<String> damages = new ArrayList<>();
-        checkHeader(device, path, segment, name).ifPresent(damages::add);
-        FrameSearch search = new FrameSearch(segment, name, new FileWindow(open(device, path)));
-        try (FrameWalk frames = FrameWalk.upTo(search, lengthBytes)) {
-            while (damages.size() < MAX_REPORTED_PROBLEMS && frames.next()) {
-                DamagedRange damage = frames.damage();
-                if (damage != null) {
-                    damages.add(damage.problem());
-                }
-            }
-        }
-        return damages;
-    }
-
-    /** Opens a segment file that may be packed even though it has a temporary name. */
-    private static DeviceFile open(Device device, String path) throws IOException {
-        return PackedFile.of(device.openForReading(path));
-    }
-
-    private static Optional<String> checkHeader(
-            Device device, String path, SegmentId segment, String name) throws IOException {
-        try (DeviceFile file = open(device, path)) {
-            ByteBuffer head = ByteBuffer.allocate(SegmentHeader.LENGTH_BYTES);
-            file.read(head, 0);
-            SegmentHeader.decode(head, segment, name);
-            return Optional.empty();
-        } catch (CorruptSegmentException e) {
-            return Optional.of(String.valueOf(e.getMessage()));
-        }
+        return SegmentVerifier.verify(device, path, segment, name, lengthBytes);
     }
 }

@@ -34,7 +34,7 @@ final class IndexSnapshotManager {
         throw new IOException("the store is closed");
     }
 
-    /** Publishes the tables that recovery found. Call before another thread can see this object. */
+    /** Publishes the tables that recovery found. Call before any other update can start. */
     void start(List<IndexTable> tables) {
         replace(List.of(), tables.stream().sorted(NEWEST_FIRST).toList(), tables);
     }

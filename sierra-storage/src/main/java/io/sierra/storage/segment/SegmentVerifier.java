@@ -1,0 +1,56 @@
+package io.sierra.storage.segment;
+
+import io.sierra.protocol.internal.Internal;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.FileWindow;
+import io.sierra.storage.io.PackedFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Verifies the header and the frames of a segment file. */
+@Internal
+public final class SegmentVerifier {
+    /** Maximum number of corrupt ranges reported for one file. */
+    private static final int MAX_REPORTED_PROBLEMS = 20;
+
+    private SegmentVerifier() {}
+
+    /** Describes any corruption in a segment up to {@code lengthBytes}, under {@code name}. */
+    public static List<String> verify(
+            Device device, String path, SegmentId segment, String name, long lengthBytes)
+            throws IOException {
+        List<String> damages = new ArrayList<>();
+        checkHeader(device, path, segment, name).ifPresent(damages::add);
+        FrameSearch search = new FrameSearch(segment, name, new FileWindow(open(device, path)));
+        try (FrameWalk frames = FrameWalk.upTo(search, lengthBytes)) {
+            while (damages.size() < MAX_REPORTED_PROBLEMS && frames.next()) {
+                DamagedRange damage = frames.damage();
+                if (damage != null) {
+                    damages.add(damage.problem());
+                }
+            }
+        }
+        return damages;
+    }
+
+    /** Opens a segment file that may be packed even though it has a temporary name. */
+    private static DeviceFile open(Device device, String path) throws IOException {
+        return PackedFile.of(device.openForReading(path));
+    }
+
+    private static Optional<String> checkHeader(
+            Device device, String path, SegmentId segment, String name) throws IOException {
+        try (DeviceFile file = open(device, path)) {
+            ByteBuffer head = ByteBuffer.allocate(SegmentHeader.LENGTH_BYTES);
+            file.read(head, 0);
+            SegmentHeader.decode(head, segment, name);
+            return Optional.empty();
+        } catch (CorruptSegmentException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+    }
+}
