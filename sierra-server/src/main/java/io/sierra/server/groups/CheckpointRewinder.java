@@ -6,6 +6,7 @@ import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.groups.internal.GroupReport;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.internal.StreamCursor;
 import io.sierra.storage.check.PendingCut;
 import io.sierra.storage.io.Device;
@@ -38,6 +39,7 @@ final class CheckpointRewinder implements AutoCloseable {
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(100);
 
     private final Node node;
+    private final ConsumerClock clock;
 
     /** By {@link PendingCut#millis}. Only one thread at a time works on a cut. */
     private final Map<Long, PendingCut> pending = new ConcurrentHashMap<>();
@@ -49,7 +51,8 @@ final class CheckpointRewinder implements AutoCloseable {
     private final Queue<Thread> threads = new ConcurrentLinkedQueue<>();
     private final CountDownLatch closing = new CountDownLatch(1);
 
-    CheckpointRewinder(Node node) {
+    CheckpointRewinder(Node node, ConsumerClock clock) {
+        this.clock = clock;
         this.node = node;
     }
 
@@ -200,7 +203,7 @@ final class CheckpointRewinder implements AutoCloseable {
 
     private Map<Integer, Long> rewindGroup(StreamId id, PendingCut cut)
             throws GroupException, IOException {
-        GroupStateStream stream = new GroupStateStream(node, id, GroupCache.of(node));
+        GroupStateStream stream = new GroupStateStream(node, id, GroupCache.of(node), clock);
         stream.awaitLatest();
         Map<Integer, Long> rewound = new TreeMap<>();
         stream.change(group -> {
@@ -250,10 +253,10 @@ final class CheckpointRewinder implements AutoCloseable {
 
     /** Waits until all consumers are rewound, or until the timeout. */
     void await(Duration timeout) {
-        long endNanos = System.nanoTime() + timeout.toNanos();
+        long endNanos = clock.nanoTime() + timeout.toNanos();
         try {
             for (Thread thread : threads) {
-                var _ = thread.join(Duration.ofNanos(endNanos - System.nanoTime()));
+                var _ = thread.join(Duration.ofNanos(endNanos - clock.nanoTime()));
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();

@@ -3,6 +3,7 @@ package io.sierra.server.groups;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStreams;
+import io.sierra.server.internal.ConsumerClock;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -18,11 +19,14 @@ final class FailureLog {
     private static final int LINES_PER_MINUTE = 100;
 
     private final StreamId groupStream;
-    private long minuteEndNanos = System.nanoTime();
+    private final ConsumerClock clock;
+    private long minuteEndNanos;
     private int lines;
     private boolean wasFull;
 
-    FailureLog(StreamId groupStream) {
+    FailureLog(StreamId groupStream, ConsumerClock clock) {
+        this.clock = clock;
+        this.minuteEndNanos = clock.nanoTime();
         this.groupStream = groupStream;
     }
 
@@ -71,8 +75,8 @@ final class FailureLog {
     }
 
     private void warn(String message) {
-        if (System.nanoTime() - minuteEndNanos >= 0) {
-            minuteEndNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        if (clock.nanoTime() - minuteEndNanos >= 0) {
+            minuteEndNanos = clock.nanoTime() + TimeUnit.MINUTES.toNanos(1);
             lines = 0;
         }
         if (++lines < LINES_PER_MINUTE) {

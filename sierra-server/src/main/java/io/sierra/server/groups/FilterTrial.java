@@ -21,7 +21,7 @@ record FilterTrial(GroupStateStream stream, MemberLivenessChecker liveness) {
             end();
         } else if (!keepsFilter
                 || (options.isOnTrial() && group.members().stream().noneMatch(liveness::isUp))) {
-            stream.setOptions(options.withTrialStart(System.currentTimeMillis()));
+            stream.setOptions(options.withTrialStart(stream.clock().millis()));
         }
     }
 
@@ -54,9 +54,11 @@ record FilterTrial(GroupStateStream stream, MemberLivenessChecker liveness) {
     }
 
     /** A consumer stays a member for some time after its last poll, which does not count. */
-    private static long lastActiveMillis(GroupMember member) {
+    private long lastActiveMillis(GroupMember member) {
         long idleNanos =
-                member instanceof NamedMember named ? System.nanoTime() - named.lastPollNanos() : 0;
-        return System.currentTimeMillis() - TimeUnit.NANOSECONDS.toMillis(idleNanos);
+                member instanceof NamedMember named
+                        ? stream.clock().nanoTime() - named.lastPollNanos()
+                        : 0;
+        return stream.clock().millis() - TimeUnit.NANOSECONDS.toMillis(idleNanos);
     }
 }

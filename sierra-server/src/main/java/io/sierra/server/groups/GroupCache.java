@@ -46,17 +46,17 @@ final class GroupCache {
     }
 
     /** Returns true if the cached state is valid even if readers do not see its record yet. */
-    boolean isRecent(StreamId id) {
+    boolean isRecent(StreamId id, long nowNanos) {
         Entry known = states.get(id);
-        return known != null && System.nanoTime() - known.nanos < RECENT_NANOS;
+        return known != null && nowNanos - known.nanos < RECENT_NANOS;
     }
 
-    void put(StreamId id, StoredGroup stored) {
+    void put(StreamId id, StoredGroup stored, long nowNanos) {
 
         if (stored.form() == StoredGroup.Form.COMPLETE && stored.failedCount() == 0) {
             states.remove(id);
         } else {
-            states.put(id, new Entry(new SoftReference<>(stored), System.nanoTime()));
+            states.put(id, new Entry(new SoftReference<>(stored), nowNanos));
         }
     }
 

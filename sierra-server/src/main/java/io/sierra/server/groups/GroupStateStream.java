@@ -8,6 +8,7 @@ import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.StoredGroup.Form;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.internal.SystemStream;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.internal.CheckpointStreamNaming;
@@ -47,20 +48,24 @@ final class GroupStateStream {
     private final SystemStream<GroupException> stream;
 
     private final GroupCache cache;
+    private final ConsumerClock clock;
     private BiConsumer<Group, Group> listener = (_, _) -> {};
 
     /** The stream's last version, which may be a part or a client's event. */
     private long version = -1;
 
     private StoredGroup stored = StoredGroup.NONE;
-    private long writableNanos = System.nanoTime();
-    private long capabilityCheckNanos = writableNanos;
+    private long writableNanos;
+    private long capabilityCheckNanos;
     private boolean storesChanges;
 
     /** The options that the running change will store; null if the change has set none. */
     private @Nullable GroupOptions stagedOptions;
 
-    GroupStateStream(Node node, StreamId streamId, GroupCache cache) {
+    GroupStateStream(Node node, StreamId streamId, GroupCache cache, ConsumerClock clock) {
+        this.clock = clock;
+        this.writableNanos = clock.nanoTime();
+        this.capabilityCheckNanos = writableNanos;
         this.cache = cache;
         this.node = node;
         this.streamId = streamId;
@@ -80,6 +85,10 @@ final class GroupStateStream {
 
     Node node() {
         return node;
+    }
+
+    ConsumerClock clock() {
+        return clock;
     }
 
     int partitionId() {
@@ -128,8 +137,8 @@ final class GroupStateStream {
 
     /** Returns true if every node reads changes. May block. */
     boolean storesChanges() {
-        if (System.nanoTime() - capabilityCheckNanos >= 0) {
-            capabilityCheckNanos = System.nanoTime() + CAPABILITY_CHECK_NANOS;
+        if (clock.nanoTime() - capabilityCheckNanos >= 0) {
+            capabilityCheckNanos = clock.nanoTime() + CAPABILITY_CHECK_NANOS;
             TopologyAdmin cluster = node.topology();
             try {
                 storesChanges = cluster == null || cluster.isConfirmed(Capability.GROUP_CHANGES);
@@ -200,7 +209,8 @@ final class GroupStateStream {
 
     private void load(EventReader reader, long end, StoredGroup cached) throws IOException {
         long last = reader.streamVersion(streamId, streamId.defaultPartitionKey(), end);
-        if (cached.version() > Math.max(last, version) && cache.isRecent(streamId)) {
+        if (cached.version() > Math.max(last, version)
+                && cache.isRecent(streamId, clock.nanoTime())) {
             stored = cached;
             version = cached.version();
         } else if (last > version) { // readers may not see this object's own append yet
@@ -212,7 +222,7 @@ final class GroupStateStream {
                 setStored(loader.load(isUseful ? cached : stored, last));
             }
             version = last;
-            writableNanos = System.nanoTime() + (isBeingWritten ? PART_TIMEOUT_NANOS : 0);
+            writableNanos = clock.nanoTime() + (isBeingWritten ? PART_TIMEOUT_NANOS : 0);
         }
     }
 
@@ -272,8 +282,8 @@ final class GroupStateStream {
         boolean isSlow = false;
         while (conflicts < SystemStream.MAX_ATTEMPTS) {
             refresh();
-            if (System.nanoTime() - writableNanos >= 0) {
-                long startNanos = System.nanoTime();
+            if (clock.nanoTime() - writableNanos >= 0) {
+                long startNanos = clock.nanoTime();
                 boolean claims =
                         isSlow
                                 && conflicts >= CONFLICTS_BEFORE_CLAIM
@@ -285,10 +295,10 @@ final class GroupStateStream {
                 } finally {
                     stagedOptions = null;
                 }
-                isSlow |= System.nanoTime() - startNanos > SLOW_ATTEMPT_NANOS;
+                isSlow |= clock.nanoTime() - startNanos > SLOW_ATTEMPT_NANOS;
                 conflicts++;
             }
-            stream.backOff();
+            clock.sleep(RETRY_BACKOFF);
         }
         throw conflict();
     }
@@ -370,7 +380,7 @@ final class GroupStateStream {
 
     private void setStored(StoredGroup next) {
         stored = next;
-        cache.put(streamId, next);
+        cache.put(streamId, next, clock.nanoTime());
     }
 
     private void requireWithin(int limitBytes, byte[] text) throws GroupException {

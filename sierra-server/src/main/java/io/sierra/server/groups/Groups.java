@@ -13,6 +13,7 @@ import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.GroupReport;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.RejectedPage;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.internal.ConsumerLag;
 import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.internal.StateBudget;
@@ -68,6 +69,7 @@ public final class Groups implements AutoCloseable {
     private static final long FLUSH_TIMEOUT_MILLIS = 200;
 
     private final Node node;
+    private final ConsumerClock clock;
     private final MemberLivenessChecker liveness;
     private final Duration memberTimeout;
     private final StateBudget budget;
@@ -95,8 +97,15 @@ public final class Groups implements AutoCloseable {
     /** Also takes the budget that groups with members on this node use. */
     @Internal
     public Groups(Node node, Duration memberTimeout, StateBudget budget) {
+        this(node, memberTimeout, budget, ConsumerClock.SYSTEM);
+    }
+
+    /** Also takes the clock of all consumers on this node. */
+    @Internal
+    public Groups(Node node, Duration memberTimeout, StateBudget budget, ConsumerClock clock) {
+        this.clock = clock;
         this.budget = budget;
-        this.rewinder = new CheckpointRewinder(node);
+        this.rewinder = new CheckpointRewinder(node, clock);
         this.cache = GroupCache.of(node);
         this.node = node;
         this.memberTimeout = memberTimeout;
@@ -128,6 +137,11 @@ public final class Groups implements AutoCloseable {
     @Internal
     public void awaitRewinds(Duration timeout) {
         rewinder.await(timeout);
+    }
+
+    @Internal
+    public ConsumerClock clock() {
+        return clock;
     }
 
     public Node node() {
@@ -220,7 +234,7 @@ public final class Groups implements AutoCloseable {
         boolean isPolling = member instanceof NamedMember;
         List<RejectedEvent> read = RejectedEvent.readAll(page, isPolling, node);
         List<RejectedEvent> events =
-                ReasonWriter.store(read, node, cache.get(streamOf(name)).group());
+                ReasonWriter.store(read, node, cache.get(streamOf(name)).group(), clock.millis());
         CompletableFuture<Boolean> done = new CompletableFuture<>();
         LocalGroupCoordinator found =
                 joined.computeIfPresent(
@@ -280,7 +294,7 @@ public final class Groups implements AutoCloseable {
     private LocalGroupCoordinator begin(String name) {
         LocalGroupCoordinator group =
                 new LocalGroupCoordinator(
-                        new GroupStateStream(node, streamOf(name), cache),
+                        new GroupStateStream(node, streamOf(name), cache, clock),
                         liveness,
                         memberTimeout,
                         new GroupMemory(budget, partitions()));
@@ -330,7 +344,7 @@ public final class Groups implements AutoCloseable {
         if (max > 0) {
             require(Capability.SET_ASIDE, "MAXDELIVERIES");
         }
-        GroupStateStream stream = new GroupStateStream(node, streamOf(name), cache);
+        GroupStateStream stream = new GroupStateStream(node, streamOf(name), cache, clock);
         stream.awaitLatest();
         stream.createOrChange(known -> {
             if (known == null || backoffMillis != DEFAULT_BACKOFF_MILLIS) {
@@ -466,7 +480,7 @@ public final class Groups implements AutoCloseable {
 
     /** Returns the stream of an existing group, even if its state is too large to load. */
     private GroupStateStream stored(String name) throws GroupException, IOException {
-        GroupStateStream stream = new GroupStateStream(node, streamOf(name), cache);
+        GroupStateStream stream = new GroupStateStream(node, streamOf(name), cache, clock);
         stream.awaitLatest();
         stream.refresh();
         if (stream.group() == null && !stream.isUnusable()) {
@@ -517,7 +531,7 @@ public final class Groups implements AutoCloseable {
                                 reporter.report(
                                         stream.options(),
                                         memory.isFull(status.group(), stream),
-                                        System.currentTimeMillis())));
+                                        clock.millis())));
     }
 
     /** Returns a page of a group's parked and delayed streams. */
@@ -563,7 +577,7 @@ public final class Groups implements AutoCloseable {
         StreamPage page =
                 reader.listStreams(new StreamRange(STREAM_PREFIX, new byte[0]), MAX_LISTED, listed);
         for (ListedStream stream : page.streams()) {
-            GroupStateStream state = new GroupStateStream(node, stream.streamId(), cache);
+            GroupStateStream state = new GroupStateStream(node, stream.streamId(), cache, clock);
             if (stream.partitionId() != state.partitionId()) {
                 continue; // stray events under another partition key
             }
@@ -607,7 +621,7 @@ public final class Groups implements AutoCloseable {
 
     private void consolidate(StreamId id) {
         try {
-            new GroupStateStream(node, id, cache).consolidate();
+            new GroupStateStream(node, id, cache, clock).consolidate();
         } catch (GroupException | IOException e) {
             LOG.debug("cannot store the complete state of {}", id, e);
         }

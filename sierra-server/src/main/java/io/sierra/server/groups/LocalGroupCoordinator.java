@@ -15,6 +15,7 @@ import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.groups.internal.Rejection;
 import io.sierra.server.groups.internal.RetriedEvent;
 import io.sierra.server.groups.internal.StreamProgress;
+import io.sierra.server.internal.ConsumerClock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,6 +66,7 @@ final class LocalGroupCoordinator {
     private static final long FAILURE_REPORT_MILLIS = 3 * POLL_INTERVAL_MILLIS;
 
     private final GroupStateStream stream;
+    private final ConsumerClock clock;
     private final GroupAdmission admission;
     private final FilterTrial trial;
     private final MemberLivenessChecker liveness;
@@ -94,7 +96,7 @@ final class LocalGroupCoordinator {
     /** Completed by the next {@link #reconcile}. */
     private final List<CompletableFuture<Void>> flushes = new ArrayList<>();
 
-    private long savedAt = System.nanoTime();
+    private long savedAt;
 
     /**
      * The member that the last join replaced, and whether another node may still report its
@@ -118,14 +120,16 @@ final class LocalGroupCoordinator {
             MemberLivenessChecker liveness,
             Duration memberTimeout,
             GroupMemory memory) {
+        this.clock = stream.clock();
+        this.savedAt = clock.nanoTime();
         this.memory = memory;
-        this.timeout = new MemberTimeoutDetector(memberTimeout, System.nanoTime());
+        this.timeout = new MemberTimeoutDetector(memberTimeout, clock.nanoTime());
         this.stream = stream;
         this.trial = new FilterTrial(stream, liveness);
         this.admission = new GroupAdmission(stream, liveness, trial);
         this.liveness = liveness;
-        this.failures = new FailureLog(stream.streamId());
-        this.obsoleteFailures = new ObsoleteFailureDetector(stream.node(), failures);
+        this.failures = new FailureLog(stream.streamId(), clock);
+        this.obsoleteFailures = new ObsoleteFailureDetector(stream.node(), failures, clock);
         stream.listen(failures::onStored);
     }
 
@@ -253,7 +257,8 @@ final class LocalGroupCoordinator {
         }
         stream.awaitLatest();
         stream.refresh();
-        List<RejectedEvent> rejected = ReasonWriter.store(read, stream.node(), stream.group());
+        List<RejectedEvent> rejected =
+                ReasonWriter.store(read, stream.node(), stream.group(), clock.millis());
         leaving.put(member.id(), member); // a failed append may still have been stored
         stream.createOrChange(known -> {
             Group group =
@@ -343,7 +348,7 @@ final class LocalGroupCoordinator {
                                 acknowledged,
                                 stream.options().backoffMillis(),
                                 memory.streamCapacity(stream),
-                                System.currentTimeMillis())
+                                clock.millis())
                         .apply(events, restarts);
     }
 
@@ -420,7 +425,7 @@ final class LocalGroupCoordinator {
         List<Message> messages = new ArrayList<>();
         mailbox.drainTo(messages);
         messages.forEach(this::onMessage);
-        timeout.setTime(System.nanoTime());
+        timeout.setTime(clock.nanoTime());
         dismissAbandoned();
         List<GroupMember> ended = List.copyOf(leaving.values());
         ended.forEach(member -> members.remove(member.id()));
@@ -452,10 +457,7 @@ final class LocalGroupCoordinator {
     private boolean isPaused(GroupMember member, @Nullable Group group) {
         return group != null
                 && RedeliveryBackoff.pauses(
-                        member.id(),
-                        group,
-                        stream.options().backoffMillis(),
-                        System.currentTimeMillis());
+                        member.id(), group, stream.options().backoffMillis(), clock.millis());
     }
 
     private void dismissAbandoned() {
@@ -472,7 +474,7 @@ final class LocalGroupCoordinator {
     }
 
     private void collectCheckpoints() {
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         if (now - savedAt >= CHECKPOINT_INTERVAL_NANOS && !stream.options().isOnTrial()) {
             savedAt = now;
             members.values().stream().filter(GroupMember::takeMoved).forEach(moved::add);
@@ -599,8 +601,7 @@ final class LocalGroupCoordinator {
     }
 
     private Group withFailureOf(UUID owner, Unacknowledged events, Group group) {
-        return group.suspecting(
-                owner, events, System.currentTimeMillis(), stream.options().backoffMillis());
+        return group.suspecting(owner, events, clock.millis(), stream.options().backoffMillis());
     }
 
     private Group withFailedRetriesOf(GroupMember member, Unacknowledged others, Group group) {
@@ -608,12 +609,7 @@ final class LocalGroupCoordinator {
         boolean isSole = retries.size() == 1 && others.ends().isEmpty();
         Group next = group;
         for (RetriedEvent event : retries) {
-            next =
-                    next.suspecting(
-                            event,
-                            isSole,
-                            System.currentTimeMillis(),
-                            stream.options().backoffMillis());
+            next = next.suspecting(event, isSole, clock.millis(), stream.options().backoffMillis());
         }
         return next;
     }
@@ -654,7 +650,7 @@ final class LocalGroupCoordinator {
                 && (member instanceof NamedMember || group.members().size() > 1)) {
             timedOut.put(member, wait.client());
             return withDepartureOf(member, group)
-                    .timedOut(member.id(), new Timeout(wait.client(), System.currentTimeMillis()));
+                    .timedOut(member.id(), new Timeout(wait.client(), clock.millis()));
         }
         return group.updated(known.with(timeout.hangOf(wait), member.unreadable()));
     }
@@ -721,7 +717,7 @@ final class LocalGroupCoordinator {
             unreachableSince.remove(member.id());
             return false;
         }
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         @Nullable Long since = unreachableSince.putIfAbsent(member.id(), now);
         return since != null && now - since > NODE_TIMEOUT_NANOS;
     }

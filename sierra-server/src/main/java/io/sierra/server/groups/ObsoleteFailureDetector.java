@@ -3,6 +3,7 @@ package io.sierra.server.groups;
 import io.sierra.cluster.Node;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStreams;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
@@ -34,24 +35,27 @@ final class ObsoleteFailureDetector {
 
     private final Node node;
     private final FailureLog log;
+    private final ConsumerClock clock;
     private final Map<Integer, Pass> passes = new HashMap<>();
 
     /** Null while the previous filter may return. */
     private Group.@Nullable Filter filter;
 
-    private long dueNanos = System.nanoTime();
+    private long dueNanos;
 
     /** A check of one partition's streams, as of the version of the partition's last tombstone. */
     private record Pass(long tombstone, FailedStreams streams, Queue<String> unchecked) {}
 
-    ObsoleteFailureDetector(Node node, FailureLog log) {
+    ObsoleteFailureDetector(Node node, FailureLog log, ConsumerClock clock) {
+        this.clock = clock;
+        this.dueNanos = clock.nanoTime();
         this.node = node;
         this.log = log;
     }
 
     /** Returns further obsolete streams in the partitions of the given members. May block. */
     Map<Integer, List<FailedStream>> find(Group group, GroupOptions options, Set<UUID> members) {
-        if (System.nanoTime() - dueNanos < 0) {
+        if (clock.nanoTime() - dueNanos < 0) {
             return Map.of();
         }
         Group.Filter established =
@@ -79,7 +83,7 @@ final class ObsoleteFailureDetector {
                 // The next check tries the partition again.
             }
         }
-        dueNanos = System.nanoTime() + INTERVAL_NANOS;
+        dueNanos = clock.nanoTime() + INTERVAL_NANOS;
         return found;
     }
 
@@ -121,7 +125,7 @@ final class ObsoleteFailureDetector {
         FailedStreams checked =
                 last != null && last.tombstone == tombstone ? last.streams : FailedStreams.NONE;
         Pass pass = new Pass(tombstone, streams, new ArrayDeque<>());
-        long soon = System.currentTimeMillis() + SOON_MILLIS;
+        long soon = clock.millis() + SOON_MILLIS;
         if (!streams.isSameAs(checked)) {
             for (FailedStream stream : streams.all()) {
                 if ((stream.state().isParked() || stream.dueMillis() > soon)

@@ -48,20 +48,23 @@ final class ReasonWriter {
     private final Node node;
     private final @Nullable Group group;
     private final EventReader reader;
+    private final long nowMillis;
     private final Map<RejectedEvent, RejectedEvent> stored = new HashMap<>();
 
     /** One partition's new records, in the order of their events. */
     private record Batch(int partitionId, List<RejectedEvent> events, Command.AppendMany append) {}
 
-    private ReasonWriter(Node node, @Nullable Group group) {
+    private ReasonWriter(Node node, @Nullable Group group, long nowMillis) {
         this.group = group;
+        this.nowMillis = nowMillis;
         this.node = node;
         this.reader = node.reader().withoutRetries();
     }
 
     /** Returns the rejections with the sequences of their reasons, given a recent state. Blocks. */
-    static List<RejectedEvent> store(List<RejectedEvent> events, Node node, @Nullable Group group) {
-        ReasonWriter writer = new ReasonWriter(node, group);
+    static List<RejectedEvent> store(
+            List<RejectedEvent> events, Node node, @Nullable Group group, long nowMillis) {
+        ReasonWriter writer = new ReasonWriter(node, group, nowMillis);
         Map<Integer, List<RejectedEvent>> open =
                 events.stream()
                         .filter(each -> each.event() != null)
@@ -161,7 +164,7 @@ final class ReasonWriter {
             int id,
             long end)
             throws IOException {
-        long oldestNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis() - REUSE_MILLIS);
+        long oldestNanos = TimeUnit.MILLISECONDS.toNanos(nowMillis - REUSE_MILLIS);
         return FirstEvent.inStream(
                 reader,
                 ReasonRecord.streamOf(stream),

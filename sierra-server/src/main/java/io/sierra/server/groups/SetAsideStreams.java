@@ -6,6 +6,7 @@ import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStreams;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.storage.internal.HeapPlan;
 import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.read.EventReader;
@@ -184,7 +185,7 @@ public final class SetAsideStreams {
     }
 
     private GroupStateStream load(StreamId id) throws GroupException, IOException {
-        GroupStateStream stream = new GroupStateStream(node, id, cache);
+        GroupStateStream stream = new GroupStateStream(node, id, cache, ConsumerClock.SYSTEM);
         stream.refresh();
         stream.requireLoaded();
         return stream;

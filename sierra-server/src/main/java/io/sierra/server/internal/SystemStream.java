@@ -132,7 +132,7 @@ public final class SystemStream<X extends Exception> {
             if (append(change, /* mayConflict= */ attempt < maxAttempts)) {
                 return true;
             }
-            backOff();
+            ConsumerClock.SYSTEM.sleep(retryBackoff);
         }
     }
 
@@ -165,13 +165,5 @@ public final class SystemStream<X extends Exception> {
                         change.payload,
                         change.metadata);
         return BlockingAppend.to(node, new Command.Append(key, event));
-    }
-
-    public void backOff() {
-        try {
-            Thread.sleep(retryBackoff);
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

@@ -13,6 +13,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.GroupReport;
 import io.sierra.server.groups.internal.Receipt;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.check.PendingCut;
 import io.sierra.storage.read.ScanRange;
@@ -55,7 +56,7 @@ final class CheckpointRewinderTest {
 
     private void rewind(PendingCut cut) throws IOException {
         cut.withFinished(Set.of(), node.directory());
-        try (CheckpointRewinder rewinder = new CheckpointRewinder(node)) {
+        try (CheckpointRewinder rewinder = new CheckpointRewinder(node, ConsumerClock.SYSTEM)) {
             rewinder.start();
             rewinder.await(Duration.ofMinutes(1));
         }
@@ -64,7 +65,8 @@ final class CheckpointRewinderTest {
 
     @Test
     void group_forgetsItsLostProgressAndFailures_onlyOnce() throws Exception {
-        GroupStateStream stream = new GroupStateStream(node, GROUP, new GroupCache());
+        GroupStateStream stream =
+                new GroupStateStream(node, GROUP, new GroupCache(), ConsumerClock.SYSTEM);
         SetAside parked =
                 SetAside.NOTHING
                         .with(new Unacknowledged.Event(0, 79, "kept", 0), 1)
@@ -131,13 +133,14 @@ parked.0.80=b
                         "rewound.0=80",
                         "note.cut_at=1",
                         "note.reset=cut-1;");
-        assertThat(new CheckpointRewinder(node).rewoundProcessors())
+        assertThat(new CheckpointRewinder(node, ConsumerClock.SYSTEM).rewoundProcessors())
                 .isEqualTo(Map.of(PROCESSOR, new GroupReport.Cut(1, Map.of(0, 80L))));
     }
 
     @Test
     void cutOfAReturningNode_isNotAppliedAgainAfterLaterCuts() throws Exception {
-        GroupStateStream stream = new GroupStateStream(node, GROUP, new GroupCache());
+        GroupStateStream stream =
+                new GroupStateStream(node, GROUP, new GroupCache(), ConsumerClock.SYSTEM);
         stream.createOrChange(_ ->
                 new Group(
                         new Group.Filter(List.of(), ""),

@@ -12,6 +12,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStream.State;
 import io.sierra.server.groups.internal.FailedStreams;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.internal.StateBudget;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.read.EraseOrder;
@@ -58,7 +59,8 @@ final class GroupStateStreamTest {
     }
 
     private GroupStateStream otherNode() throws IOException {
-        GroupStateStream stream = new GroupStateStream(node, ID, new GroupCache());
+        GroupStateStream stream =
+                new GroupStateStream(node, ID, new GroupCache(), ConsumerClock.SYSTEM);
         stream.refresh();
         return stream;
     }

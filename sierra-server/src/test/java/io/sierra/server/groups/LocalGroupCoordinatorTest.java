@@ -16,6 +16,7 @@ import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.Receipt;
 import io.sierra.server.groups.internal.StreamProgress;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.internal.StateBudget;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.storage.agent.AppendRequest;
@@ -156,7 +157,8 @@ final class LocalGroupCoordinatorTest {
     }
 
     private GroupStateStream stream() {
-        return new GroupStateStream(node, GroupStateStream.idOf("g"), new GroupCache());
+        return new GroupStateStream(
+                node, GroupStateStream.idOf("g"), new GroupCache(), ConsumerClock.SYSTEM);
     }
 
     private Group state() throws IOException {
@@ -184,7 +186,10 @@ final class LocalGroupCoordinatorTest {
         Group parked = new Group(ALL, 0, List.of(), List.of(share));
 
         var obsolete =
-                new ObsoleteFailureDetector(node, new FailureLog(stream().streamId()))
+                new ObsoleteFailureDetector(
+                                node,
+                                new FailureLog(stream().streamId(), ConsumerClock.SYSTEM),
+                                ConsumerClock.SYSTEM)
                         .find(parked, GroupOptions.DEFAULT, Set.of(POLLER));
 
         assertThat(

@@ -175,7 +175,7 @@ final class FeedPoll extends FeedReply {
                             sentEvents,
                             /* unacknowledged= */ 0,
                             isPolling,
-                            System.nanoTime()));
+                            clock.nanoTime()));
         }
     }
 }

@@ -8,6 +8,7 @@ import io.sierra.server.commands.Client;
 import io.sierra.server.commands.internal.PollReply;
 import io.sierra.server.connection.MemoryBudget;
 import io.sierra.server.connection.RefusedException;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.Frames;
 import io.sierra.storage.read.EventReader;
@@ -27,6 +28,7 @@ abstract class FeedReply extends PollReply implements RepeatedRead {
 
     final FeedArguments arguments;
     final Node node;
+    final ConsumerClock clock;
     final FeedSession session;
     final PageLimit limit;
     final MemoryBudget memory;
@@ -43,6 +45,7 @@ abstract class FeedReply extends PollReply implements RepeatedRead {
                 arguments.mayBlock());
         this.arguments = arguments;
         this.node = client.node();
+        this.clock = client.commands().groups().clock();
         this.memory = client.frontEnd().memory();
         this.session = FeedSession.of(client);
         this.limit = new PageLimit(arguments.count(), client.frontEnd().options().pageBytes());
@@ -81,7 +84,7 @@ abstract class FeedReply extends PollReply implements RepeatedRead {
             catchingUpSinceNanos = null;
             return false;
         }
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         if (catchingUpSinceNanos == null) {
             catchingUpSinceNanos = now;
         }

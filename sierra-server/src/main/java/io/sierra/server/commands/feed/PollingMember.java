@@ -56,7 +56,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     private final Start from;
     private final FilterOptions filterOptions;
     private final long maxPageEvents;
-    private final ReadProblems readProblems = new ReadProblems(System::nanoTime);
+    private final ReadProblems readProblems = new ReadProblems(clock::nanoTime);
 
     /** The token of the joining poll. Confined to the group's thread. */
     private @Nullable GroupToken inherited;
@@ -141,7 +141,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
                 return false;
             }
         }
-        lastPollNanos = System.nanoTime();
+        lastPollNanos = clock.nanoTime();
         if (tracker.snapshot().waiting() != null) {
             return false;
         }
@@ -226,7 +226,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         if (poller.equals(caller)) {
             poller = new Poller(caller.origin(), () -> {}); // do not retain the poll
             isPolling = false;
-            lastPollNanos = System.nanoTime();
+            lastPollNanos = clock.nanoTime();
         }
     }
 
@@ -361,7 +361,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
 
     @Override
     public synchronized long lastPollNanos() {
-        return isPolling || tracker.snapshot().isExtended() ? System.nanoTime() : lastPollNanos;
+        return isPolling || tracker.snapshot().isExtended() ? clock.nanoTime() : lastPollNanos;
     }
 
     @Override

@@ -136,7 +136,7 @@ public final class SubscriptionsCommand extends ImmediateCommand {
 
     private static void addPollers(
             long[] ends, ConsumerLag lag, int maxPositions, Client client, ListReply reply) {
-        long now = System.nanoTime();
+        long now = client.commands().groups().clock().nanoTime();
         boolean isLagKnown = PartitionEnds.areKnown(client.node());
         client.frontEnd()
                 .metrics()

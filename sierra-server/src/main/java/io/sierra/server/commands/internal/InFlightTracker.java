@@ -7,6 +7,7 @@ import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.groups.internal.Rejection;
 import io.sierra.server.groups.internal.RetriedEvent;
 import io.sierra.server.groups.internal.StreamProgress;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.storage.read.EventView;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -152,8 +153,9 @@ public final class InFlightTracker {
     private long generation = NONE;
     private long instructions;
     private long assignment;
-    private final RetryShare retryShare = new RetryShare(System.nanoTime());
-    private RetryTracker retries = new RetryTracker(retryShare);
+    private final ConsumerClock clock;
+    private final RetryShare retryShare;
+    private RetryTracker retries;
     private boolean isFull;
     private long nextCursor;
 
@@ -165,7 +167,14 @@ public final class InFlightTracker {
     private long waitNanos;
     private long extendedUntilNanos;
     private boolean isPaused;
-    private long acknowledgedNanos = System.nanoTime();
+    private long acknowledgedNanos;
+
+    public InFlightTracker(ConsumerClock clock) {
+        this.clock = clock;
+        this.retryShare = new RetryShare(clock.nanoTime());
+        this.retries = new RetryTracker(retryShare, clock);
+        this.acknowledgedNanos = clock.nanoTime();
+    }
 
     /** Returns true if the event must be sent. Otherwise records the event as skipped. */
     public synchronized boolean shouldDeliver(EventView event, boolean isWanted) {
@@ -290,7 +299,7 @@ public final class InFlightTracker {
      */
     public synchronized boolean acknowledge(long cursor) {
         boolean hadRetries = !retries.isIdle();
-        acknowledgedNanos = System.nanoTime();
+        acknowledgedNanos = clock.nanoTime();
         if (acknowledgedEnd() <= cursor) {
             beginWait();
         }
@@ -330,7 +339,7 @@ public final class InFlightTracker {
                                             ? "is already acknowledged"
                                             : "has not been sent"));
         }
-        retries.onRejected(List.of(cursor), System.nanoTime() - waitNanos);
+        retries.onRejected(List.of(cursor), clock.nanoTime() - waitNanos);
         acknowledge(cursor - 1);
         long event = unacknowledged.peekLong();
         PartitionProgress partition = partitionOf(event);
@@ -387,7 +396,7 @@ public final class InFlightTracker {
             positions.put(each.partitionId(), partitionOf(event).next);
             isRewound |= rejected.getLast() < partitionOf(event).firstCursor;
         }
-        retries.onRejected(rejected, System.nanoTime() - waitNanos);
+        retries.onRejected(rejected, clock.nanoTime() - waitNanos);
         List<RetriedEvent> retried =
                 retries.unacknowledged().stream()
                         .filter(each -> positions.containsKey(each.partitionId()))
@@ -414,9 +423,9 @@ public final class InFlightTracker {
     }
 
     private void beginWait() {
-        waitNanos = System.nanoTime();
+        waitNanos = clock.nanoTime();
         extendedUntilNanos = waitNanos;
-        waitMillis = System.currentTimeMillis();
+        waitMillis = clock.millis();
     }
 
     /** Applies an instruction. Returns null if the partitions to read are unchanged. */
@@ -438,7 +447,7 @@ public final class InFlightTracker {
                     }
                     case GroupInstruction.Extend(long millis) -> {
                         extendedUntilNanos =
-                                System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+                                clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
                         yield false;
                     }
                 };
@@ -459,7 +468,7 @@ public final class InFlightTracker {
         boolean hasChanged = instruction.generation() != generation;
         if (hasChanged) {
             unacknowledged.clear();
-            retries = new RetryTracker(retryShare);
+            retries = new RetryTracker(retryShare, clock);
             partitions.clear();
             reading.clear();
             revoked.clear();
@@ -502,7 +511,7 @@ public final class InFlightTracker {
                 hasChanged = true;
             }
         }
-        long deadline = System.nanoTime() + REVOCATION_TIMEOUT_NANOS;
+        long deadline = clock.nanoTime() + REVOCATION_TIMEOUT_NANOS;
         for (int partitionId : partitionIds) {
             PartitionProgress partition = reading.remove(partitionId);
             if (partition != null) {
@@ -554,7 +563,7 @@ public final class InFlightTracker {
     }
 
     public synchronized Snapshot snapshot() {
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         boolean isExtended = !unacknowledged.isEmpty() && now - extendedUntilNanos < 0;
         Map<Integer, Long> positions = new HashMap<>();
         Map<Integer, Long> givenUp = new HashMap<>();

@@ -12,6 +12,7 @@ import io.sierra.server.groups.internal.FailedStream.State;
 import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.groups.internal.RetriedEvent;
 import io.sierra.server.groups.internal.StreamProgress;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
@@ -80,6 +81,7 @@ public final class RetryReader {
     private final EventFilter filter;
     private final RetryOffer offer;
     private final Sink sink;
+    private final ConsumerClock clock;
 
     /** When to try each unreadable source again. Shared by the batches of a member. */
     private final Map<Source, Long> unreadable;
@@ -96,7 +98,9 @@ public final class RetryReader {
             EventFilter filter,
             RetryOffer offer,
             Sink sink,
-            Map<Source, Long> unreadable) {
+            Map<Source, Long> unreadable,
+            ConsumerClock clock) {
+        this.clock = clock;
         this.node = node;
         this.reader = node.reader().withoutRetries();
         this.filter = filter;
@@ -223,12 +227,9 @@ public final class RetryReader {
                         Math.min(
                                 4 * UNREADABLE_PARTITION_MILLIS * (unreadable.size() + 1),
                                 MAX_UNREADABLE_STREAM_MILLIS);
+                unreadable.put(new Source(partitionId, stream.id()), clock.millis() + pauseMillis);
                 unreadable.put(
-                        new Source(partitionId, stream.id()),
-                        System.currentTimeMillis() + pauseMillis);
-                unreadable.put(
-                        new Source(partitionId, ""),
-                        System.currentTimeMillis() + UNREADABLE_PARTITION_MILLIS);
+                        new Source(partitionId, ""), clock.millis() + UNREADABLE_PARTITION_MILLIS);
             }
             hasMore |= next < end;
             StreamProgress progress = StreamProgress.of(partitionId, stream, next, version);

@@ -3,6 +3,7 @@ package io.sierra.server.commands.internal;
 import io.sierra.server.groups.internal.FailedStream.State;
 import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.groups.internal.RetriedEvent;
+import io.sierra.server.internal.ConsumerClock;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,12 +27,14 @@ final class RetryTracker {
 
     private final Set<Long> rejectedCursors = new HashSet<>();
     private final RetryShare share;
+    private final ConsumerClock clock;
     private boolean hadProbe;
     private boolean hasSuspect;
     private int successes;
     private int failures;
 
-    RetryTracker(RetryShare share) {
+    RetryTracker(RetryShare share, ConsumerClock clock) {
+        this.clock = clock;
         this.share = share;
     }
 
@@ -75,7 +78,7 @@ final class RetryTracker {
             failures += isRejected ? 1 : 0;
             successes += event.isProbe() && !isRejected ? 1 : 0;
             if (sent.isEmpty()) {
-                share.onBatch(successes, failures, System.nanoTime());
+                share.onBatch(successes, failures, clock.nanoTime());
                 successes = 0;
                 failures = 0;
             }
@@ -91,7 +94,7 @@ final class RetryTracker {
         if (!sent.isEmpty() || isRejecting()) {
             return RetryOffer.NONE;
         }
-        long now = System.currentTimeMillis();
+        long now = clock.millis();
         Map<Integer, RetryOffer.Partition> due = new HashMap<>();
         boolean hasProbes = false;
         boolean hasResuming = false;
@@ -122,7 +125,7 @@ final class RetryTracker {
         return new RetryOffer(
                 due,
                 now,
-                hasProbes ? share.besideNewEvents(System.nanoTime()) : 0,
+                hasProbes ? share.besideNewEvents(clock.nanoTime()) : 0,
                 hasProbes ? share.whileIdle() : 0,
                 hasResuming,
                 hadProbe);

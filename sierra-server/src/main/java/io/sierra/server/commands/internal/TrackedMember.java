@@ -23,6 +23,7 @@ import io.sierra.server.groups.Unacknowledged;
 import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.groups.internal.RetriedEvent;
 import io.sierra.server.groups.internal.StreamProgress;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.erase.Erasure;
@@ -45,7 +46,8 @@ import org.jspecify.annotations.Nullable;
  * group's calls into instructions for an {@link InFlightTracker}, and reports the tracker's state.
  */
 public abstract class TrackedMember implements GroupMember {
-    protected final InFlightTracker tracker = new InFlightTracker();
+    protected final InFlightTracker tracker;
+    protected final ConsumerClock clock;
 
     private final String groupName;
     private final Groups groups;
@@ -82,10 +84,12 @@ public abstract class TrackedMember implements GroupMember {
             String groupName, Groups groups, SubscribePartitions command, Filter filter) {
         this.groupName = groupName;
         this.groups = groups;
+        this.clock = groups.clock();
+        this.tracker = new InFlightTracker(clock);
         this.subscriptions = groups.node().subscriptions();
         this.command = command;
         this.filter = filter;
-        this.unreadable = new UnreadablePartitionTracker(groupName, System.nanoTime());
+        this.unreadable = new UnreadablePartitionTracker(groupName, clock.nanoTime());
     }
 
     /** Applies an instruction to the tracker, now or later, in the order of the calls. */
@@ -133,7 +137,7 @@ public abstract class TrackedMember implements GroupMember {
     /** Returns a reader for one batch of retries. */
     public final RetryReader retryReader(
             RetryOffer offer, EventFilter wanted, RetryReader.Sink sink) {
-        return new RetryReader(groups.node(), wanted, offer, sink, unreadableRetries);
+        return new RetryReader(groups.node(), wanted, offer, sink, unreadableRetries, clock);
     }
 
     /** Acknowledges events, and has the group store a finished batch of retries. Never blocks. */
@@ -294,7 +298,7 @@ public abstract class TrackedMember implements GroupMember {
 
     @Override
     public Set<Integer> unreadable() {
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         if (unreadable.isDue(now)) {
             unreadable.check(tracker.snapshot().reading().keySet(), this::problemOf, now);
         }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.commands.internal.InFlightTracker.AssignmentChange;
 import io.sierra.server.commands.internal.InFlightTracker.GroupInstruction;
 import io.sierra.server.groups.internal.FailedStreams;
+import io.sierra.server.internal.ConsumerClock;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests a group member's positions while its partition assignment changes. */
 final class InFlightTrackerTest {
-    private final InFlightTracker tracker = new InFlightTracker();
+    private final InFlightTracker tracker = new InFlightTracker(ConsumerClock.SYSTEM);
 
     @BeforeEach
     void sendAnEventOfEachPartition() {
