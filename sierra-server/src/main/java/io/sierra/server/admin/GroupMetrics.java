@@ -2,13 +2,13 @@ package io.sierra.server.admin;
 
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.sierra.cluster.Node;
-import io.sierra.server.groups.Group;
 import io.sierra.server.groups.Group.Hang;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Timeout;
 import io.sierra.server.groups.Groups;
-import io.sierra.server.groups.Groups.Status;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.GroupReport;
+import io.sierra.server.groups.internal.GroupSummary;
 import io.sierra.server.internal.PartitionEnds;
 import java.io.IOException;
 import java.util.Map;
@@ -89,8 +89,8 @@ final class GroupMetrics {
                 all.timeouts);
     }
 
-    private void add(Status status, GroupReport.Counts counts) {
-        Group group = status.group();
+    private void add(GroupSummary status, GroupReport.Counts counts) {
+        ConsumerGroup group = status.group();
         lags.put(status.name(), status.lag());
         members.put(status.name(), group.members().size());
         unreadable.put(status.name(), group.unreadable().size());
@@ -111,7 +111,7 @@ final class GroupMetrics {
         }
     }
 
-    private static Labels labels(Status group, String client) {
+    private static Labels labels(GroupSummary group, String client) {
         String member = client.substring(0, Math.min(client.length(), MAX_LABEL_LENGTH));
         return Labels.of("group", group.name(), "member", member);
     }

@@ -10,10 +10,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.sierra.protocol.event.internal.ReasonRecord;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.GroupReport.Cause;
 import io.sierra.server.groups.internal.GroupReport.Contents;
 import io.sierra.server.groups.internal.GroupReport.Failed;
+import io.sierra.server.groups.internal.PartitionFailures;
+import io.sierra.server.groups.internal.PartitionState;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
@@ -52,7 +55,7 @@ final class FailedEventReader {
         return !unreadable.contains(partitionId);
     }
 
-    Failed describe(int partitionId, FailedStream stream, Group group) {
+    Failed describe(int partitionId, FailedStream stream, ConsumerGroup group) {
         FailedStream.Attempts attempts = stream.attempts();
         String reason =
                 attempts.reason() != null && attempts.endsWithRejection()
@@ -88,16 +91,16 @@ final class FailedEventReader {
                 .orElse(null);
     }
 
-    Failed describePause(int partitionId, Group.Share share, Group group) {
-        SetAside aside = share.aside();
+    Failed describePause(int partitionId, PartitionState share, ConsumerGroup group) {
+        PartitionFailures failures = share.failures();
         Group.Member owner = share.owner() == null ? null : group.memberOf(share.owner());
-        Contents contents = contentsOf(partitionId, aside.blamed(), /* reason= */ null);
+        Contents contents = contentsOf(partitionId, failures.blamed(), /* reason= */ null);
         return new Failed(
                 partitionId,
-                aside.blamesRejection() ? Cause.PARKED_LIMIT : Cause.UNACKNOWLEDGED,
-                aside.deliveries(),
+                failures.blamesRejection() ? Cause.PARKED_LIMIT : Cause.UNACKNOWLEDGED,
+                failures.deliveries(),
                 /* parkedMillis= */ 0,
-                aside.round(),
+                failures.retryMillis(),
                 owner == null ? null : owner.name(),
                 contents == null ? null : contents.stream(),
                 contents == null ? 0 : contents.version(),

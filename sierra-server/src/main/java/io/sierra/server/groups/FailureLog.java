@@ -1,6 +1,7 @@
 package io.sierra.server.groups;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.internal.ConsumerClock;
@@ -30,7 +31,7 @@ final class FailureLog {
         this.groupStream = groupStream;
     }
 
-    void onStored(Group before, Group after) {
+    void onStored(ConsumerGroup before, ConsumerGroup after) {
         for (int id = 0; id < after.partitions().size(); id++) {
             FailedStreams streams = after.partitions().get(id).failed();
             streams.changedSince(before.partitions().get(id).failed())
@@ -65,7 +66,7 @@ final class FailureLog {
                         .formatted(stream.version(), stream.id()));
     }
 
-    void setFull(boolean isFull, Group group) {
+    void setFull(boolean isFull, ConsumerGroup group) {
         if (isFull && !wasFull) {
             warn(
                     "the group has reached its limit with %d parked or delayed streams, and delivers only retries; fix the cause and use EGROUP RETRY or SKIP"

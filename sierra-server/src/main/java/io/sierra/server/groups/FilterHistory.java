@@ -4,10 +4,12 @@ import static io.sierra.storage.read.internal.EventViews.streamIdOf;
 import static io.sierra.storage.read.internal.EventViews.tombstoneOf;
 
 import io.sierra.protocol.internal.SystemStreamKind;
-import io.sierra.server.groups.Group.Share;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.groups.internal.FilterOptions;
+import io.sierra.server.groups.internal.PartitionFailures;
+import io.sierra.server.groups.internal.PartitionState;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EventView;
@@ -30,14 +32,17 @@ import org.jspecify.annotations.Nullable;
  *     only the events that the saved filter selects; null for no such limit
  */
 record FilterHistory(
-        @Nullable Group saved, long rolledBackFrom, List<Passed> passed, @Nullable Group replay) {
+        @Nullable ConsumerGroup saved,
+        long rolledBackFrom,
+        List<Passed> passed,
+        @Nullable ConsumerGroup replay) {
     static final FilterHistory NONE = new FilterHistory(null, 0, List.of(), null);
 
     /** Bounds the state. Forgetting a filter only delivers its events again. */
     private static final int MAX_PASSED = 3;
 
     /** A filter with its checkpoints, and whether its members polled with ERASURES. */
-    record Passed(Group progress, boolean hasErasures) {
+    record Passed(ConsumerGroup progress, boolean hasErasures) {
         boolean hasHandled(EventView event) {
             if (!hasPassed(progress, event)) {
                 return false;
@@ -55,14 +60,17 @@ record FilterHistory(
 
     /** Returns the history after another filter has replaced that of {@code outgoing}. */
     FilterHistory replacing(
-            Group outgoing, FilterOptions outgoingOptions, boolean wasOnTrial, long version) {
+            ConsumerGroup outgoing,
+            FilterOptions outgoingOptions,
+            boolean wasOnTrial,
+            long version) {
         long outgoingVersion = outgoingOptions.version();
         // A filter on trial has handled nothing, and must not limit a replay, because it may be
         // mistyped.
         if (wasOnTrial && saved != null) {
             return reaching(version);
         }
-        Group progress =
+        ConsumerGroup progress =
                 progressOf(
                         wasOnTrial ? new Group.Filter(List.of(), "") : outgoing.filter(), outgoing);
         if (saved == null) {
@@ -76,7 +84,7 @@ record FilterHistory(
         more.add(new Passed(progress, outgoingOptions.hasErasures()));
         // A limit would lose the events that only a filter in between selects.
         boolean limitsReplay = version > rolledBackFrom && passed.isEmpty();
-        Group limit = limitsReplay ? progressOf(saved.filter(), outgoing) : replay;
+        ConsumerGroup limit = limitsReplay ? progressOf(saved.filter(), outgoing) : replay;
         return new FilterHistory(saved, rolledBackFrom, more, limit).reaching(version);
     }
 
@@ -86,13 +94,13 @@ record FilterHistory(
     }
 
     /** Rewinds an empty group to the saved checkpoints, if there are any. */
-    Group rewound(Group group) {
+    ConsumerGroup rewound(ConsumerGroup group) {
         if (saved == null) {
             return group;
         }
-        List<Share> shares = new ArrayList<>();
-        for (Share old : saved.partitions()) {
-            SetAside now = group.partitions().get(shares.size()).aside();
+        List<PartitionState> shares = new ArrayList<>();
+        for (PartitionState old : saved.partitions()) {
+            PartitionFailures now = group.partitions().get(shares.size()).failures();
             FailedStreams streams =
                     old.failed()
                             .changing(
@@ -108,18 +116,16 @@ record FilterHistory(
                                                 : stream;
                                     });
             shares.add(
-                    new Share(
-                            old.next(),
-                            null,
-                            new SetAside(now.round() + 1, 0, 0, 0, List.of()).with(streams)));
+                    new PartitionState(
+                            old.next(), null, PartitionFailures.of(now.epoch() + 1, streams)));
         }
-        return group.withShares(shares);
+        return group.withPartitions(shares);
     }
 
     /**
      * Returns the history of an import or a reset: all filters start at the group's checkpoints.
      */
-    FilterHistory movedTo(Group group) {
+    FilterHistory movedTo(ConsumerGroup group) {
         return saved == null
                 ? NONE
                 : new FilterHistory(
@@ -150,8 +156,8 @@ record FilterHistory(
                 && !replay.filter().selects(event);
     }
 
-    private static boolean hasPassed(Group earlier, EventView event) {
-        Share share = earlier.partitions().get(event.partitionId());
+    private static boolean hasPassed(ConsumerGroup earlier, EventView event) {
+        PartitionState share = earlier.partitions().get(event.partitionId());
         return event.partitionSequence() < share.next()
                 && !share.isOpen(streamIdOf(event).toString(), event.partitionSequence());
     }
@@ -162,7 +168,7 @@ record FilterHistory(
     }
 
     /** Changes the state of each filter, in the order of the record's components. */
-    FilterHistory withEach(UnaryOperator<Group> change) {
+    FilterHistory withEach(UnaryOperator<ConsumerGroup> change) {
         return new FilterHistory(
                 saved == null ? null : change.apply(saved),
                 rolledBackFrom,
@@ -173,7 +179,7 @@ record FilterHistory(
     }
 
     /** Forgets the filters whose checkpoints the group has reached. */
-    FilterHistory neededBy(Group group) {
+    FilterHistory neededBy(ConsumerGroup group) {
         return saved != null
                 ? this
                 : new FilterHistory(
@@ -183,21 +189,21 @@ record FilterHistory(
                         replay != null && isAhead(replay, group) ? replay : null);
     }
 
-    private static Group progressOf(Group.Filter filter, Group group) {
-        return new Group(
+    private static ConsumerGroup progressOf(Group.Filter filter, ConsumerGroup group) {
+        return new ConsumerGroup(
                 filter,
                 /* generation= */ 0,
                 List.of(),
                 group.partitions().stream()
-                        .map(share -> new Share(share.next(), null, share.aside()))
+                        .map(share -> new PartitionState(share.next(), null, share.failures()))
                         .toList());
     }
 
-    private static boolean isAhead(Group earlier, Group group) {
+    private static boolean isAhead(ConsumerGroup earlier, ConsumerGroup group) {
         return IntStream.range(0, group.partitions().size())
                 .anyMatch(id -> {
                     long end = earlier.partitions().get(id).next();
-                    Share share = group.partitions().get(id);
+                    PartitionState share = group.partitions().get(id);
                     return share.next() < end
                             || share.failed().all().stream()
                                     .anyMatch(stream -> stream.sequence() < end);

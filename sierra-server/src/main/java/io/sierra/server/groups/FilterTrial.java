@@ -1,5 +1,6 @@
 package io.sierra.server.groups;
 
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.NamedMember;
 import java.util.concurrent.TimeUnit;
 
@@ -12,7 +13,7 @@ record FilterTrial(GroupStateStream stream, MemberLivenessChecker liveness) {
     private static final long DURATION_MILLIS = 60_000;
 
     /** Starts, restarts or ends the trial. Call before the member's filter becomes the group's. */
-    void onJoin(GroupMember member, Group group, boolean keepsFilter) {
+    void onJoin(GroupMember member, ConsumerGroup group, boolean keepsFilter) {
         GroupOptions options = stream.options();
         long version = member.filterOptions().version();
         long known = options.filter().version();
@@ -28,7 +29,7 @@ record FilterTrial(GroupStateStream stream, MemberLivenessChecker liveness) {
     /**
      * Returns true if a member's positions may be stored. Ends the trial if the member passes it.
      */
-    boolean allowsProgress(GroupMember member, Group group) {
+    boolean allowsProgress(GroupMember member, ConsumerGroup group) {
         if (stream.options().isOnTrial()
                 && group.has(member.id())
                 && (member.hasAcknowledged(group.generation())

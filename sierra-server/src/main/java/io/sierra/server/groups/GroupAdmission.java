@@ -1,6 +1,7 @@
 package io.sierra.server.groups;
 
 import io.sierra.server.groups.Group.Member;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.NamedMember.Acknowledgement;
@@ -12,17 +13,17 @@ import org.jspecify.annotations.Nullable;
  */
 record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness, FilterTrial trial) {
     /** Returns the stored member of the same polling consumer, or null. */
-    static @Nullable Member namesakeOf(GroupMember member, Group group) {
+    static @Nullable Member namesakeOf(GroupMember member, ConsumerGroup group) {
         return member instanceof NamedMember ? NamedMember.find(member.name(), group) : null;
     }
 
-    boolean hasFilterOf(GroupMember member, Group group) {
+    boolean hasFilterOf(GroupMember member, ConsumerGroup group) {
         return group.filter().equals(member.filter())
                 && stream.options().filter().hasErasures() == member.filterOptions().hasErasures();
     }
 
     /** Returns true unless the member's filter conflicts with that of another live member. */
-    boolean admits(GroupMember member, Group group) {
+    boolean admits(GroupMember member, ConsumerGroup group) {
         Member namesake = namesakeOf(member, group);
         return hasFilterOf(member, group)
                 || member.filterOptions().version() > stream.options().filter().version()
@@ -31,13 +32,13 @@ record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness, F
     }
 
     /** Returns true if the member would replace the group's filter with one of a lower version. */
-    boolean rollsBack(GroupMember member, Group group) {
+    boolean rollsBack(GroupMember member, ConsumerGroup group) {
         return !hasFilterOf(member, group)
                 && member.filterOptions().version() < stream.options().filter().version();
     }
 
     /** Adds a member that the group {@link #admits}. A new filter removes all other members. */
-    Group with(GroupMember member, Group group) {
+    ConsumerGroup with(GroupMember member, ConsumerGroup group) {
         boolean keepsFilter = hasFilterOf(member, group);
         boolean wasOnTrial = stream.options().isOnTrial();
         trial.onJoin(member, group, keepsFilter);
@@ -55,7 +56,8 @@ record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness, F
                                 keepsFilter && known.version() > wanted.version()
                                         ? known
                                         : wanted));
-        Group next = keepsFilter ? group : history.rewound(group.withFilter(member.filter()));
+        ConsumerGroup next =
+                keepsFilter ? group : history.rewound(group.withFilter(member.filter()));
         Member namesake = namesakeOf(member, next);
         return namesake == null
                 ? next.with(liveness.stateOf(member), member.filter())
@@ -66,18 +68,18 @@ record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness, F
      * Applies a token if the server that issued it has run without interruption, which rules out a
      * restore.
      */
-    Group with(Acknowledgement ack, Group group) {
+    ConsumerGroup with(Acknowledgement ack, ConsumerGroup group) {
         if (!trial.allowsProgress(ack)) {
             return group;
         }
         Member issuer = group.memberOf(ack.member());
         boolean isTimely = issuer != null && liveness.isUp(issuer);
-        Group timely =
+        ConsumerGroup timely =
                 isTimely
                         ? group.advanced(ack.progressIn(group))
                                 .moved(ack.member(), ack.positionsIn(group))
                         : group;
-        Group next = timely;
+        ConsumerGroup next = timely;
         if (liveness.isRunning(ack.incarnation())) {
             next = isTimely ? next : next.advanced(ack.progressIn(next));
             for (Receipt receipt :

@@ -4,6 +4,7 @@ import io.sierra.protocol.internal.Internal;
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.Group.Share;
 import io.sierra.server.groups.internal.FilterOptions;
+import io.sierra.server.groups.internal.PartitionState;
 import io.sierra.server.groups.internal.RetriedEvent;
 import io.sierra.server.groups.internal.StreamProgress;
 import io.sierra.storage.read.EventView;
@@ -58,6 +59,13 @@ public interface GroupMember {
      */
     default void assign(SortedMap<Integer, Long> partitions, long generation, List<Share> shares) {
         assign(partitions, generation);
+    }
+
+    /** Like {@link #assign(SortedMap, long, List)}, with the complete state of each partition. */
+    @Internal
+    default void assignWithFailures(
+            SortedMap<Integer, Long> partitions, long generation, List<PartitionState> states) {
+        assign(partitions, generation, states.stream().map(Share::of).toList());
     }
 
     /** Returns the nonzero {@linkplain SetAside#round parking epochs}, by assigned partition. */

@@ -1,5 +1,6 @@
 package io.sierra.server.groups;
 
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.internal.StateBudget;
@@ -73,7 +74,7 @@ final class GroupMemory {
     }
 
     /** Returns true if a group must deliver only retries. Leaves memory for members to join. */
-    boolean isFull(Group group, GroupStateStream stream) {
+    boolean isFull(ConsumerGroup group, GroupStateStream stream) {
         int failed = group.failedCount();
         if (failed <= SetAside.MAX_STREAMS) {
             return false;

@@ -1,7 +1,9 @@
 package io.sierra.server.groups;
 
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.GroupReport;
+import io.sierra.server.groups.internal.RedeliveryBackoff;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -60,7 +62,7 @@ record GroupOptions(
                 cut);
     }
 
-    GroupOptions with(UUID member, Extension extension, Group group) {
+    GroupOptions with(UUID member, Extension extension, ConsumerGroup group) {
         Map<String, Extension> more = new HashMap<>(extensions);
         more.keySet()
                 .retainAll(group.members().stream().map(each -> each.id().toString()).toList());

@@ -6,9 +6,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.sierra.server.groups.Group.Share;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStreams;
+import io.sierra.server.groups.internal.PartitionState;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -63,8 +63,8 @@ final class GroupRecords {
         ObjectNode text =
                 GroupText.toJson(
                         state.fenced()
-                                .withEachShare(
-                                        share -> new Share(share.firstOpen(), share.owner())));
+                                .withEachPartition(share ->
+                                        new PartitionState(share.firstOpen(), share.owner())));
         JsonNode patch = difference(text, headOf(state.fenced()));
         text.put("snapshot", true).set("patch", patch);
         return new GroupRecords(text, rowsOf(withoutStreams(state), state));
@@ -112,7 +112,7 @@ final class GroupRecords {
     }
 
     private static GroupState withoutStreams(GroupState state) {
-        return state.withEachShare(share -> share.with(FailedStreams.NONE));
+        return state.withEachPartition(share -> share.with(FailedStreams.NONE));
     }
 
     /** Returns the failed streams by filter and partition. */
@@ -144,7 +144,7 @@ final class GroupRecords {
                                     .add(each.getValue());
                     FailedStream stream = after.get(table).find(each.getValue());
                     if (stream != null) {
-                        FailedStreamText.writeRow(stream, row);
+                        FailedStreamCodec.writeRow(stream, row);
                     }
                     return row;
                 });
@@ -204,7 +204,7 @@ final class GroupRecords {
                 tables.set(
                         table,
                         (values.hasNext()
-                                        ? known.with(FailedStreamText.readRow(id, values))
+                                        ? known.with(FailedStreamCodec.readRow(id, values))
                                         : known.without(id))
                                 .settled());
             }
@@ -217,7 +217,7 @@ final class GroupRecords {
         GroupState state() throws IOException {
             Iterator<FailedStreams> each = tables.iterator();
             return GroupText.stateOf(head)
-                    .withEachShare(share -> share.with(each.next().settled()));
+                    .withEachPartition(share -> share.with(each.next().settled()));
         }
 
         private static JsonNode patched(JsonNode old, JsonNode patch) {

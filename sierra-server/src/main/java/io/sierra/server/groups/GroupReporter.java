@@ -1,5 +1,6 @@
 package io.sierra.server.groups;
 
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStream.State;
 import io.sierra.server.groups.internal.GroupReport;
@@ -8,6 +9,8 @@ import io.sierra.server.groups.internal.GroupReport.Counts;
 import io.sierra.server.groups.internal.GroupReport.Cursor;
 import io.sierra.server.groups.internal.GroupReport.Failed;
 import io.sierra.server.groups.internal.GroupReport.Page;
+import io.sierra.server.groups.internal.PartitionState;
+import io.sierra.server.groups.internal.RedeliveryBackoff;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -22,7 +25,7 @@ import java.util.stream.Stream;
  *
  * @param isVisible selects the ids of the streams that the operator may read
  */
-record GroupReporter(Group group, FailedEventReader events, Predicate<String> isVisible) {
+record GroupReporter(ConsumerGroup group, FailedEventReader events, Predicate<String> isVisible) {
     private static final int MAX_LISTED = 100;
     private static final List<State> PARKED_FIRST =
             List.of(State.PARKED, State.EXHAUSTED, State.DELAYED);
@@ -49,10 +52,10 @@ record GroupReporter(Group group, FailedEventReader events, Predicate<String> is
         List<Failed> pauses = new ArrayList<>();
         Set<Group.Member> limited = new HashSet<>();
         for (int id = 0; id < group.partitions().size(); id++) {
-            Group.Share share = group.partitions().get(id);
+            PartitionState share = group.partitions().get(id);
             Group.Member owner = share.owner() == null ? null : group.memberOf(share.owner());
             if (RedeliveryBackoff.pauses(
-                    share.aside(), group, options.backoffMillis(), nowMillis)) {
+                    share.failures(), group, options.backoffMillis(), nowMillis)) {
                 pauses.add(events.describePause(id, share, group));
             } else if (isFull && owner != null && limited.add(owner)) {
                 pauses.add(
@@ -117,7 +120,7 @@ record GroupReporter(Group group, FailedEventReader events, Predicate<String> is
                 .sum();
     }
 
-    private Stream<FailedStream> visible(Group.Share share, State state) {
+    private Stream<FailedStream> visible(PartitionState share, State state) {
         return share.failed().in(state).stream().filter(stream -> isVisible.test(stream.id()));
     }
 }

@@ -1,14 +1,17 @@
 package io.sierra.server.groups;
 
+import io.sierra.server.groups.internal.ConsumerGroup;
+import io.sierra.server.groups.internal.FailedStreams;
+import io.sierra.server.groups.internal.PartitionState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
 /** All that a consumer group stores. */
-record GroupState(Group group, GroupOptions options) {
+record GroupState(ConsumerGroup group, GroupOptions options) {
     /** Returns the progress of the current filter, followed by that of the earlier filters. */
-    List<Group> filters() {
-        List<Group> filters = new ArrayList<>();
+    List<ConsumerGroup> filters() {
+        List<ConsumerGroup> filters = new ArrayList<>();
         var _ =
                 withEach(each -> {
                     filters.add(each);
@@ -18,23 +21,23 @@ record GroupState(Group group, GroupOptions options) {
     }
 
     /** Changes each of the {@link #filters}, in their order. */
-    GroupState withEach(UnaryOperator<Group> change) {
+    GroupState withEach(UnaryOperator<ConsumerGroup> change) {
         return new GroupState(
                 change.apply(group), options.with(options.history().withEach(change)));
     }
 
-    GroupState withEachShare(UnaryOperator<Group.Share> change) {
+    GroupState withEachPartition(UnaryOperator<PartitionState> change) {
         return withEach(each -> each.withEach(change));
     }
 
     /** See {@link FailedStreams#settled}. */
     GroupState settled() {
-        return withEachShare(share -> share.with(share.failed().settled()));
+        return withEachPartition(share -> share.with(share.failed().settled()));
     }
 
     GroupState withGeneration(long generation) {
         return new GroupState(
-                new Group(
+                new ConsumerGroup(
                         group.filter(),
                         generation,
                         group.members(),
@@ -50,7 +53,7 @@ record GroupState(Group group, GroupOptions options) {
     }
 
     int failedCount() {
-        return filters().stream().mapToInt(Group::failedCount).sum();
+        return filters().stream().mapToInt(ConsumerGroup::failedCount).sum();
     }
 
     /** Returns true if only the members and the current filter's progress can differ. */

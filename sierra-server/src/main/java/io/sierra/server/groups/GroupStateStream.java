@@ -8,6 +8,7 @@ import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.StoredGroup.Form;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.internal.SystemStream;
 import io.sierra.storage.read.EventReader;
@@ -49,7 +50,7 @@ final class GroupStateStream {
 
     private final GroupCache cache;
     private final ConsumerClock clock;
-    private BiConsumer<Group, Group> listener = (_, _) -> {};
+    private BiConsumer<ConsumerGroup, ConsumerGroup> listener = (_, _) -> {};
 
     /** The stream's last version, which may be a part or a client's event. */
     private long version = -1;
@@ -79,7 +80,7 @@ final class GroupStateStream {
     }
 
     /** Passes the states before and after each change that this object stores to a listener. */
-    void listen(BiConsumer<Group, Group> newListener) {
+    void listen(BiConsumer<ConsumerGroup, ConsumerGroup> newListener) {
         listener = newListener;
     }
 
@@ -116,7 +117,7 @@ final class GroupStateStream {
      * Returns the state that was last read or written, or null if the group does not exist or
      * cannot be loaded.
      */
-    @Nullable Group group() {
+    @Nullable ConsumerGroup group() {
         return stored.group();
     }
 
@@ -227,10 +228,10 @@ final class GroupStateStream {
     }
 
     /** Changes the group, if it exists. Stores nothing if the change returns an equal state. */
-    void change(UnaryOperator<Group> change) throws GroupException, IOException {
+    void change(UnaryOperator<ConsumerGroup> change) throws GroupException, IOException {
         update(() -> {
-            Group known = group();
-            Group next = known == null ? null : change.apply(known);
+            ConsumerGroup known = group();
+            ConsumerGroup next = known == null ? null : change.apply(known);
             return next == null
                     || new GroupState(next, options()).equals(stored.state())
                     || tryStore(next, maxStateBytes());
@@ -240,7 +241,7 @@ final class GroupStateStream {
     /** Computes the next state of a group. Called again after a concurrent change. */
     interface Transition {
         /** Returns the state that follows {@code current}, which is null if there is no group. */
-        Group apply(@Nullable Group current) throws GroupException, IOException;
+        ConsumerGroup apply(@Nullable ConsumerGroup current) throws GroupException, IOException;
     }
 
     /**
@@ -309,8 +310,8 @@ final class GroupStateStream {
                 GroupRecords.emptyPart(), CheckpointStreamNaming.dependingOn(stored.base()));
     }
 
-    private boolean tryStore(Group group, int limitBytes) throws GroupException {
-        Group previous = group();
+    private boolean tryStore(ConsumerGroup group, int limitBytes) throws GroupException {
+        ConsumerGroup previous = group();
         GroupState state =
                 new GroupState(group, options().with(options().history().neededBy(group)));
 

@@ -13,13 +13,15 @@ import io.sierra.protocol.internal.StreamPrefixes;
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.Group.Hang;
 import io.sierra.server.groups.Group.Member;
-import io.sierra.server.groups.Group.Share;
 import io.sierra.server.groups.Group.Timeout;
 import io.sierra.server.groups.GroupOptions.Extension;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.GroupReport;
+import io.sierra.server.groups.internal.PartitionFailures;
+import io.sierra.server.groups.internal.PartitionState;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -72,6 +74,10 @@ public final class GroupText {
     private GroupText() {}
 
     public static byte[] write(Group group) {
+        return write(GroupConverter.toModel(group));
+    }
+
+    static byte[] write(ConsumerGroup group) {
         return write(group, GroupOptions.DEFAULT);
     }
 
@@ -80,7 +86,8 @@ public final class GroupText {
      * rollback continues, with the newer filter at the group's checkpoints.
      */
     @Internal
-    public static byte[] write(Group group, byte[] original) throws IOException {
+    public static byte[] write(Group snapshot, byte[] original) throws IOException {
+        ConsumerGroup group = GroupConverter.toModel(snapshot);
         GroupOptions options = readOptions(original);
         return write(group, options.withCut(null).with(options.history().movedTo(group)));
     }
@@ -90,11 +97,13 @@ public final class GroupText {
      */
     @Internal
     public static List<Group> readAllFilters(byte[] payload) throws IOException {
-        Group saved = readOptions(payload).history().saved();
-        return saved == null ? List.of(read(payload)) : List.of(read(payload), saved);
+        ConsumerGroup saved = readOptions(payload).history().saved();
+        return saved == null
+                ? List.of(read(payload))
+                : List.of(read(payload), GroupConverter.toSnapshot(saved));
     }
 
-    static byte[] write(Group group, GroupOptions options) {
+    static byte[] write(ConsumerGroup group, GroupOptions options) {
         return bytesOf(toJson(new GroupState(group, options)));
     }
 
@@ -142,11 +151,11 @@ public final class GroupText {
     }
 
     /** Encodes the progress of an earlier filter, which needs no delays or reasons. */
-    private static ObjectNode toJson(Group group) {
+    private static ObjectNode toJson(ConsumerGroup group) {
         return toJson(group, MAPPER.createObjectNode());
     }
 
-    private static ObjectNode toJson(Group group, ObjectNode notes) {
+    private static ObjectNode toJson(ConsumerGroup group, ObjectNode notes) {
         ObjectNode root = MAPPER.createObjectNode();
         ArrayNode names = root.putArray("names");
         group.filter().names().forEach(names::add);
@@ -168,7 +177,7 @@ public final class GroupText {
         }
         ArrayNode next = root.putArray("next");
         ArrayNode owners = root.putArray("owners");
-        for (Share partition : group.partitions()) {
+        for (PartitionState partition : group.partitions()) {
             next.add(partition.firstOpen());
             owners.add(partition.owner() == null ? -1 : ids.indexOf(partition.owner()));
         }
@@ -176,8 +185,8 @@ public final class GroupText {
             root.put("max_deliveries", group.maxDeliveries());
         }
         for (int id = 0; id < group.partitions().size(); id++) {
-            Share share = group.partitions().get(id);
-            if (!share.aside().equals(SetAside.NOTHING)) {
+            PartitionState share = group.partitions().get(id);
+            if (!share.failures().equals(PartitionFailures.NONE)) {
                 write(
                         id,
                         share,
@@ -228,22 +237,22 @@ public final class GroupText {
                                 .add(toJson(each.progress()).put("erasures", each.hasErasures())));
     }
 
-    private static void write(int id, Share share, ObjectNode out, ObjectNode notes) {
-        SetAside aside = share.aside();
+    private static void write(int id, PartitionState share, ObjectNode out, ObjectNode notes) {
+        PartitionFailures failures = share.failures();
         ArrayNode streams =
                 out.put("next", share.next())
                         .put(
                                 "round",
-                                aside.round() == 0 && !share.failed().isEmpty()
+                                failures.epoch() == 0 && !share.failed().isEmpty()
                                         ? FIRST_ROUND
-                                        : aside.round())
-                        .put("suspects_end", aside.suspectsEnd())
-                        .put("blamed", aside.blamed())
-                        .put("deliveries", aside.deliveries())
+                                        : failures.epoch())
+                        .put("suspects_end", failures.suspectsEnd())
+                        .put("blamed", failures.blamed())
+                        .put("deliveries", failures.deliveries())
                         .putArray("streams");
         share.failed().all().stream()
                 .sorted(FailedStream.OLDEST_FIRST)
-                .forEach(stream -> FailedStreamText.write(id, stream, streams.addObject(), notes));
+                .forEach(stream -> FailedStreamCodec.write(id, stream, streams.addObject(), notes));
     }
 
     private static void write(Member member, ObjectNode out) {
@@ -263,10 +272,14 @@ public final class GroupText {
 
     /** Decodes a group state; throws if the payload is not a valid state. */
     public static Group read(byte[] payload) throws IOException {
+        return GroupConverter.toSnapshot(readModel(payload));
+    }
+
+    static ConsumerGroup readModel(byte[] payload) throws IOException {
         return readChecked(MAPPER.readTree(payload));
     }
 
-    private static Group readChecked(JsonNode root) throws IOException {
+    private static ConsumerGroup readChecked(JsonNode root) throws IOException {
         try {
             return read(root);
         } catch (IllegalArgumentException | IndexOutOfBoundsException | NoSuchElementException e) {
@@ -319,7 +332,7 @@ public final class GroupText {
                         : null);
     }
 
-    private static Group read(JsonNode root) throws IOException {
+    private static ConsumerGroup read(JsonNode root) throws IOException {
         JsonNode next = root.path("next");
         JsonNode owners = root.path("owners");
         if (!next.isArray() || next.size() != owners.size()) {
@@ -329,20 +342,21 @@ public final class GroupText {
         root.path("names").forEach(name -> names.add(name.asText()));
         List<Member> members = new ArrayList<>();
         root.path("members").forEach(member -> members.add(memberOf(member)));
-        List<Share> partitions = new ArrayList<>();
+        List<PartitionState> partitions = new ArrayList<>();
         for (int id = 0; id < next.size(); id++) {
             int owner = owners.get(id).asInt();
             partitions.add(
-                    new Share(next.get(id).asLong(), owner < 0 ? null : members.get(owner).id()));
+                    new PartitionState(
+                            next.get(id).asLong(), owner < 0 ? null : members.get(owner).id()));
         }
-        for (JsonNode aside : root.path("aside")) {
-            int id = aside.path("partition").asInt();
+        for (JsonNode failures : root.path("aside")) {
+            int id = failures.path("partition").asInt();
             partitions.set(
                     id,
-                    new Share(
-                            aside.path("next").asLong(),
+                    new PartitionState(
+                            failures.path("next").asLong(),
                             partitions.get(id).owner(),
-                            asideOf(id, aside, root.path("options").path("rejections"))));
+                            failuresOf(id, failures, root.path("options").path("rejections"))));
         }
         List<String> prefixes = root.path("prefixes").valueStream().map(JsonNode::asText).toList();
         Filter filter =
@@ -352,7 +366,7 @@ public final class GroupText {
                                 ? root.path("prefix").asText()
                                 : new StreamPrefixes(prefixes).joined());
         JsonNode timeout = root.path("timeout");
-        return new Group(
+        return new ConsumerGroup(
                 filter,
                 root.path("generation").asLong(),
                 members,
@@ -363,19 +377,18 @@ public final class GroupText {
                 root.path("max_deliveries").asInt());
     }
 
-    private static SetAside asideOf(int id, JsonNode aside, JsonNode notes) {
+    private static PartitionFailures failuresOf(int id, JsonNode failures, JsonNode notes) {
         FailedStreams streams = FailedStreams.NONE;
-        for (JsonNode stream : aside.path("streams")) {
-            streams = streams.with(FailedStreamText.read(id, stream, notes));
+        for (JsonNode stream : failures.path("streams")) {
+            streams = streams.with(FailedStreamCodec.read(id, stream, notes));
         }
-        long round = aside.path("round").asLong();
-        return new SetAside(
-                        round == FIRST_ROUND ? 0 : round,
-                        aside.path("suspects_end").asLong(),
-                        aside.path("blamed").asLong(),
-                        aside.path("deliveries").asInt(),
-                        List.of())
-                .with(streams);
+        long round = failures.path("round").asLong();
+        return new PartitionFailures(
+                round == FIRST_ROUND ? 0 : round,
+                failures.path("suspects_end").asLong(),
+                failures.path("blamed").asLong(),
+                failures.path("deliveries").asInt(),
+                streams);
     }
 
     private static Member memberOf(JsonNode member) {

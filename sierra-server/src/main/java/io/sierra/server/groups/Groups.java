@@ -8,9 +8,11 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Member;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.GroupReport;
+import io.sierra.server.groups.internal.GroupSummary;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.internal.ConsumerClock;
@@ -156,8 +158,16 @@ public final class Groups implements AutoCloseable {
 
     /** A group's state and lag: its unacknowledged events, including those it filters out. */
     public record Status(String name, Group group, long lag) {
+        private static Status of(GroupSummary summary) {
+            return new Status(
+                    summary.name(), GroupConverter.toSnapshot(summary.group()), summary.lag());
+        }
+
         public int countOf(Member member) {
-            return group.partitionsOf(member.id()).size();
+            return (int)
+                    group.partitions().stream()
+                            .filter(share -> member.id().equals(share.owner()))
+                            .count();
         }
     }
 
@@ -323,7 +333,7 @@ public final class Groups implements AutoCloseable {
         GroupStateStream stream = existing(name);
         long[] positions = start.positions();
         stream.change(group -> {
-            Group next = group.setTo(positions);
+            ConsumerGroup next = group.setTo(positions);
             stream.setOptions(
                     stream.options()
                             .startedWith(stream.options().filter())
@@ -352,10 +362,11 @@ public final class Groups implements AutoCloseable {
             }
             stream.setOptions(stream.options().withBackoff(backoffMillis, known == null));
             Group.Filter all = new Group.Filter(List.of(), "");
-            Group group =
+            ConsumerGroup group =
                     known != null
                             ? known
-                            : Group.startingAt(new long[partitions()], all, stream.nextVersion());
+                            : ConsumerGroup.startingAt(
+                                    new long[partitions()], all, stream.nextVersion());
             return group.withMaxDeliveries(max);
         });
     }
@@ -374,7 +385,7 @@ public final class Groups implements AutoCloseable {
             }
             return group;
         });
-        Group live = withLiveMembers(stream);
+        ConsumerGroup live = withLiveMembers(stream);
         return live != null && NamedMember.find(consumer, live) != null;
     }
 
@@ -457,7 +468,7 @@ public final class Groups implements AutoCloseable {
 
     public void delete(String name) throws GroupException, IOException {
         GroupStateStream stream = stored(name);
-        Group group = withLiveMembers(stream);
+        ConsumerGroup group = withLiveMembers(stream);
         if (group != null && !group.members().isEmpty()) {
             throw new GroupException(
                     "ERR group '%s' has %d members: end their subscriptions first"
@@ -467,8 +478,8 @@ public final class Groups implements AutoCloseable {
     }
 
     /** Returns the group without the members on unreachable nodes, or null if it does not exist. */
-    private @Nullable Group withLiveMembers(GroupStateStream stream) {
-        Group group = stream.group();
+    private @Nullable ConsumerGroup withLiveMembers(GroupStateStream stream) {
+        ConsumerGroup group = stream.group();
         return group == null ? null : group.without(member -> !liveness.isUp(member));
     }
 
@@ -510,13 +521,17 @@ public final class Groups implements AutoCloseable {
      */
     public void forEach(Consumer<Status> visitor) throws IOException {
         PartitionEnds.requireKnown(node);
-        forEach(node.reader(), _ -> true, _ -> true, (status, _, _) -> visitor.accept(status));
+        forEach(
+                node.reader(),
+                _ -> true,
+                _ -> true,
+                (status, _, _) -> visitor.accept(Status.of(status)));
     }
 
     /** Like {@link #forEach}, and also describes each group's filter and failed events. */
     @Internal
     public void forEachWithReport(
-            Predicate<String> isVisible, BiConsumer<Status, GroupReport> visitor)
+            Predicate<String> isVisible, BiConsumer<GroupSummary, GroupReport> visitor)
             throws IOException {
         PartitionEnds.requireKnown(node);
         flush();
@@ -540,19 +555,19 @@ public final class Groups implements AutoCloseable {
             String name, Predicate<String> isVisible, GroupReport.Cursor after, int count)
             throws GroupException, IOException {
         flush();
-        Group group = Objects.requireNonNull(existing(name).group());
+        ConsumerGroup group = Objects.requireNonNull(existing(name).group());
         return new GroupReporter(group, new FailedEventReader(node.reader()), isVisible)
                 .page(after, count);
     }
 
     /** Like {@link #forEach}, but only for groups stored on this node. */
     public void forEachNearby(Consumer<Status> visitor) throws IOException {
-        forEachNearbyWithCounts((status, _) -> visitor.accept(status));
+        forEachNearbyWithCounts((status, _) -> visitor.accept(Status.of(status)));
     }
 
     /** Also passes the numbers of a group's parked and delayed streams. */
     @Internal
-    public void forEachNearbyWithCounts(BiConsumer<Status, GroupReport.Counts> visitor)
+    public void forEachNearbyWithCounts(BiConsumer<GroupSummary, GroupReport.Counts> visitor)
             throws IOException {
         EventReader reader = node.reader().nearby();
         forEach(
@@ -563,7 +578,7 @@ public final class Groups implements AutoCloseable {
     }
 
     private interface Visitor {
-        void accept(Status status, GroupReporter reporter, GroupStateStream stream);
+        void accept(GroupSummary status, GroupReporter reporter, GroupStateStream stream);
     }
 
     private void forEach(
@@ -582,13 +597,13 @@ public final class Groups implements AutoCloseable {
                 continue; // stray events under another partition key
             }
             state.refresh(reader);
-            Group group = withLiveMembers(state);
+            ConsumerGroup group = withLiveMembers(state);
             if (group != null) {
                 String name = GroupStateStream.nameOf(stream.streamId());
                 long lag = state.options().isUnstarted() ? 0 : group.lag(lags::of);
                 GroupReporter reporter =
                         new GroupReporter(group, events, isVisible).withoutDeleted();
-                visitor.accept(new Status(name, reporter.group(), lag), reporter, state);
+                visitor.accept(new GroupSummary(name, reporter.group(), lag), reporter, state);
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.sierra.server.groups;
 
 import io.sierra.cluster.Node;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.internal.ConsumerLag;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,7 +18,7 @@ final class IdleProgressDetector {
     private Map<UUID, Map<Integer, Long>> examined = Map.of();
 
     /** Returns the members whose positions would lower the lag if they were stored. May block. */
-    List<GroupMember> find(List<GroupMember> members, Group group, Node node) {
+    List<GroupMember> find(List<GroupMember> members, ConsumerGroup group, Node node) {
         ConsumerLag lags =
                 new ConsumerLag(node.reader(), node.reader().watermarks(node.partitioning()));
         Map<UUID, Map<Integer, Long>> current = new HashMap<>();

@@ -6,11 +6,14 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Timeout;
 import io.sierra.server.groups.GroupMember.Wait;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.NamedMember.Acknowledgement;
+import io.sierra.server.groups.internal.PartitionState;
 import io.sierra.server.groups.internal.Receipt;
+import io.sierra.server.groups.internal.RedeliveryBackoff;
 import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.groups.internal.Rejection;
 import io.sierra.server.groups.internal.RetriedEvent;
@@ -261,9 +264,9 @@ final class LocalGroupCoordinator {
                 ReasonWriter.store(read, stream.node(), stream.group(), clock.millis());
         leaving.put(member.id(), member); // a failed append may still have been stored
         stream.createOrChange(known -> {
-            Group group =
+            ConsumerGroup group =
                     known == null
-                            ? Group.startingAt(
+                            ? ConsumerGroup.startingAt(
                                     start.positions(), member.filter(), stream.nextVersion())
                             : known.without(this::isDeparted);
             return withJoinOf(
@@ -321,14 +324,14 @@ final class LocalGroupCoordinator {
                 return group.adoptedBy(member.id());
             }
             trial.end();
-            Group before = withPositionsOf(member, group, page.positions()::containsKey);
-            Group acknowledged =
+            ConsumerGroup before = withPositionsOf(member, group, page.positions()::containsKey);
+            ConsumerGroup acknowledged =
                     before.advanced(page.retries().stream().map(RetriedEvent::progress).toList())
                             .moved(member.id(), page.positions());
             return withRejections(request.events(), before, acknowledged, /* restarts= */ false)
                     .adoptedBy(member.id());
         });
-        Group group = stream.group();
+        ConsumerGroup group = stream.group();
         if (group == null || !group.has(member.id()) || !members.containsKey(member.id())) {
             if (member instanceof NamedMember) {
                 return false;
@@ -339,8 +342,11 @@ final class LocalGroupCoordinator {
         return isCurrent[0];
     }
 
-    private Group withRejections(
-            List<RejectedEvent> events, Group before, Group acknowledged, boolean restarts) {
+    private ConsumerGroup withRejections(
+            List<RejectedEvent> events,
+            ConsumerGroup before,
+            ConsumerGroup acknowledged,
+            boolean restarts) {
         return events.isEmpty()
                 ? acknowledged
                 : new RejectionApplier(
@@ -353,7 +359,7 @@ final class LocalGroupCoordinator {
     }
 
     /** Keeps a member from parking, and thereby learning of, a stream that it may not read. */
-    private static void requireSelected(List<RejectedEvent> rejected, Group group)
+    private static void requireSelected(List<RejectedEvent> rejected, ConsumerGroup group)
             throws GroupException {
         for (RejectedEvent each : rejected) {
             Unacknowledged.Event event = each.event();
@@ -365,7 +371,8 @@ final class LocalGroupCoordinator {
         }
     }
 
-    private Group withJoinOf(GroupMember member, Group group, List<RejectedEvent> rejected)
+    private ConsumerGroup withJoinOf(
+            GroupMember member, ConsumerGroup group, List<RejectedEvent> rejected)
             throws GroupException, IOException {
         FilterOptions filter = stream.options().filter();
         if (!admission.admits(member, group)) {
@@ -383,7 +390,7 @@ final class LocalGroupCoordinator {
                 member instanceof NamedMember named
                         ? named.acknowledgementFor(group, filter)
                         : null;
-        Group next = group;
+        ConsumerGroup next = group;
         if (ack != null) {
             requireSelected(rejected, group);
             for (GroupMember local :
@@ -438,7 +445,7 @@ final class LocalGroupCoordinator {
 
     private void update(List<GroupMember> ended) {
         collectCheckpoints();
-        Group known = stream.group();
+        ConsumerGroup known = stream.group();
         Map<Integer, List<FailedStream>> obsolete =
                 known == null
                         ? Map.of()
@@ -454,7 +461,7 @@ final class LocalGroupCoordinator {
         updateMemory();
     }
 
-    private boolean isPaused(GroupMember member, @Nullable Group group) {
+    private boolean isPaused(GroupMember member, @Nullable ConsumerGroup group) {
         return group != null
                 && RedeliveryBackoff.pauses(
                         member.id(), group, stream.options().backoffMillis(), clock.millis());
@@ -478,7 +485,7 @@ final class LocalGroupCoordinator {
         if (now - savedAt >= CHECKPOINT_INTERVAL_NANOS && !stream.options().isOnTrial()) {
             savedAt = now;
             members.values().stream().filter(GroupMember::takeMoved).forEach(moved::add);
-            Group group = stream.group();
+            ConsumerGroup group = stream.group();
             if (group != null) {
                 List<GroupMember> idle =
                         members.values().stream().filter(each -> !moved.contains(each)).toList();
@@ -487,8 +494,8 @@ final class LocalGroupCoordinator {
         }
     }
 
-    private Group changed(Group group, List<GroupMember> ended) {
-        Group next = group;
+    private ConsumerGroup changed(ConsumerGroup group, List<GroupMember> ended) {
+        ConsumerGroup next = group;
         timedOut.clear();
         for (GroupMember member : ended) {
             next = withDepartureOf(member, next);
@@ -530,12 +537,13 @@ final class LocalGroupCoordinator {
         return next;
     }
 
-    private Group withPositionsOf(GroupMember member, Group group) {
+    private ConsumerGroup withPositionsOf(GroupMember member, ConsumerGroup group) {
         return withPositionsOf(member, group, _ -> true);
     }
 
     /** Reads the checkpoints first, so that none passes a stream whose rejoining is not stored. */
-    private Group withPositionsOf(GroupMember member, Group group, Predicate<Integer> isChosen) {
+    private ConsumerGroup withPositionsOf(
+            GroupMember member, ConsumerGroup group, Predicate<Integer> isChosen) {
         if (!trial.allowsProgress(member, group)) {
             return group;
         }
@@ -554,9 +562,9 @@ final class LocalGroupCoordinator {
     }
 
     /** Records a departing member's checkpoints and unacknowledged events. */
-    private Group withDepartureOf(GroupMember member, Group group) {
+    private ConsumerGroup withDepartureOf(GroupMember member, ConsumerGroup group) {
         Map<Integer, Long> rounds = member.rounds();
-        Group next = withPositionsOf(member, group);
+        ConsumerGroup next = withPositionsOf(member, group);
         Unacknowledged events = member.unacknowledged(group.generation());
         Unacknowledged current =
                 new Unacknowledged(ofRounds(rounds, group, events.ends()), events.only());
@@ -568,14 +576,14 @@ final class LocalGroupCoordinator {
      * Records the departure of a member whose consumer has moved to another node. Only this node
      * knows the member's last page, which has failed unless the move acknowledged it.
      */
-    private Group withMoveOf(NamedMember member, Group group) {
+    private ConsumerGroup withMoveOf(NamedMember member, ConsumerGroup group) {
         boolean hasSuccessor = NamedMember.find(member.name(), group) != null;
         Unacknowledged events = member.unacknowledged(group.generation());
-        Group next = group;
+        ConsumerGroup next = group;
         List<StreamProgress> streams = member.streamProgress(group.generation());
         for (Receipt receipt : member.receipts(group.generation())) {
             int id = receipt.partitionId();
-            Group.Share share = next.partitions().get(id);
+            PartitionState share = next.partitions().get(id);
             Long end = events.ends().get(id);
             if (!stream.options().isOnTrial()) {
                 next =
@@ -600,14 +608,15 @@ final class LocalGroupCoordinator {
         return hasSuccessor ? withFailedRetriesOf(member, events, next) : next;
     }
 
-    private Group withFailureOf(UUID owner, Unacknowledged events, Group group) {
+    private ConsumerGroup withFailureOf(UUID owner, Unacknowledged events, ConsumerGroup group) {
         return group.suspecting(owner, events, clock.millis(), stream.options().backoffMillis());
     }
 
-    private Group withFailedRetriesOf(GroupMember member, Unacknowledged others, Group group) {
+    private ConsumerGroup withFailedRetriesOf(
+            GroupMember member, Unacknowledged others, ConsumerGroup group) {
         List<RetriedEvent> retries = member.unacknowledgedRetries(group.generation());
         boolean isSole = retries.size() == 1 && others.ends().isEmpty();
-        Group next = group;
+        ConsumerGroup next = group;
         for (RetriedEvent event : retries) {
             next = next.suspecting(event, isSole, clock.millis(), stream.options().backoffMillis());
         }
@@ -619,18 +628,19 @@ final class LocalGroupCoordinator {
      * member's epochs first, because they can concurrently catch up with the group's.
      */
     private static Map<Integer, Long> ofThisRound(
-            GroupMember member, Group group, Supplier<Map<Integer, Long>> positions) {
+            GroupMember member, ConsumerGroup group, Supplier<Map<Integer, Long>> positions) {
         Map<Integer, Long> rounds = member.rounds();
         return ofRounds(rounds, group, positions.get());
     }
 
     /** Keeps the checkpoints of partitions whose parking epoch matches the group's. */
     private static Map<Integer, Long> ofRounds(
-            Map<Integer, Long> rounds, Group group, Map<Integer, Long> positions) {
+            Map<Integer, Long> rounds, ConsumerGroup group, Map<Integer, Long> positions) {
         Map<Integer, Long> current = new HashMap<>(positions);
         current.keySet()
                 .removeIf(id ->
-                        rounds.getOrDefault(id, 0L) != group.partitions().get(id).aside().round());
+                        rounds.getOrDefault(id, 0L)
+                                != group.partitions().get(id).failures().epoch());
         return current;
     }
 
@@ -639,7 +649,7 @@ final class LocalGroupCoordinator {
      * subscriber is never removed, because no other could take over. Two nodes cannot remove the
      * last two subscribers concurrently, because only one of their changes is stored.
      */
-    private Group withHealthOf(GroupMember member, Group group) {
+    private ConsumerGroup withHealthOf(GroupMember member, ConsumerGroup group) {
         Member known = group.memberOf(member.id());
         if (known == null) {
             return group;
@@ -655,7 +665,7 @@ final class LocalGroupCoordinator {
         return group.updated(known.with(timeout.hangOf(wait), member.unreadable()));
     }
 
-    private void notifyMembers(@Nullable Group group) {
+    private void notifyMembers(@Nullable ConsumerGroup group) {
         for (GroupMember member : List.copyOf(members.values())) {
             if (group != null && group.has(member.id())) {
                 sendAssignment(member, group);
@@ -676,12 +686,13 @@ final class LocalGroupCoordinator {
         unreachableSince.keySet().removeIf(member -> group == null || !group.has(member));
     }
 
-    private void sendAssignment(GroupMember member, Group group) {
+    private void sendAssignment(GroupMember member, ConsumerGroup group) {
         if (isPaused(member, group)) {
             member.setPaused(true); // resuming must wait until the member has the assignment
         }
         member.setHandled(stream.options().history()::hasHandled);
-        member.assign(group.partitionsOf(member.id()), group.generation(), group.partitions());
+        member.assignWithFailures(
+                group.partitionsOf(member.id()), group.generation(), group.partitions());
         member.giveUp(group.partitionsToMove(member.id()));
         boolean isFull = memory.isFull(group, stream);
         failures.setFull(isFull, group);
@@ -692,7 +703,7 @@ final class LocalGroupCoordinator {
     }
 
     /** Stores a change; returns false on failure, which the next {@link #reconcile} retries. */
-    private boolean tryChange(UnaryOperator<Group> change) {
+    private boolean tryChange(UnaryOperator<ConsumerGroup> change) {
         try {
             stream.change(change);
             hasWarned = false;

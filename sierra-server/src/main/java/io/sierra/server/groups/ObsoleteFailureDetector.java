@@ -1,6 +1,7 @@
 package io.sierra.server.groups;
 
 import io.sierra.cluster.Node;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.internal.ConsumerClock;
@@ -54,7 +55,8 @@ final class ObsoleteFailureDetector {
     }
 
     /** Returns further obsolete streams in the partitions of the given members. May block. */
-    Map<Integer, List<FailedStream>> find(Group group, GroupOptions options, Set<UUID> members) {
+    Map<Integer, List<FailedStream>> find(
+            ConsumerGroup group, GroupOptions options, Set<UUID> members) {
         if (clock.nanoTime() - dueNanos < 0) {
             return Map.of();
         }

@@ -13,6 +13,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.Rejection;
 import io.sierra.storage.erase.Erasure;
@@ -46,7 +47,7 @@ final class ReasonWriter {
     private static final int MAX_REVISIONS = 8;
 
     private final Node node;
-    private final @Nullable Group group;
+    private final @Nullable ConsumerGroup group;
     private final EventReader reader;
     private final long nowMillis;
     private final Map<RejectedEvent, RejectedEvent> stored = new HashMap<>();
@@ -54,7 +55,7 @@ final class ReasonWriter {
     /** One partition's new records, in the order of their events. */
     private record Batch(int partitionId, List<RejectedEvent> events, Command.AppendMany append) {}
 
-    private ReasonWriter(Node node, @Nullable Group group, long nowMillis) {
+    private ReasonWriter(Node node, @Nullable ConsumerGroup group, long nowMillis) {
         this.group = group;
         this.nowMillis = nowMillis;
         this.node = node;
@@ -63,7 +64,7 @@ final class ReasonWriter {
 
     /** Returns the rejections with the sequences of their reasons, given a recent state. Blocks. */
     static List<RejectedEvent> store(
-            List<RejectedEvent> events, Node node, @Nullable Group group, long nowMillis) {
+            List<RejectedEvent> events, Node node, @Nullable ConsumerGroup group, long nowMillis) {
         ReasonWriter writer = new ReasonWriter(node, group, nowMillis);
         Map<Integer, List<RejectedEvent>> open =
                 events.stream()

@@ -1,10 +1,13 @@
 package io.sierra.server.groups;
 
-import io.sierra.server.groups.Group.Share;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStream.Attempts;
 import io.sierra.server.groups.internal.FailedStream.Reason;
 import io.sierra.server.groups.internal.FailedStream.State;
+import io.sierra.server.groups.internal.PartitionFailures;
+import io.sierra.server.groups.internal.PartitionState;
+import io.sierra.server.groups.internal.RedeliveryBackoff;
 import io.sierra.server.groups.internal.Rejection;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,8 +25,8 @@ final class RejectionApplier {
     /** So many failing streams indicate an outage, which must not leave streams to an operator. */
     private static final int OUTAGE_STREAMS = 100;
 
-    private final Group before;
-    private final List<Share> shares;
+    private final ConsumerGroup before;
+    private final List<PartitionState> shares;
     private final long backoffMillis;
     private final long nowMillis;
 
@@ -32,7 +35,11 @@ final class RejectionApplier {
 
     /** Takes the states before and after the acknowledgement. */
     RejectionApplier(
-            Group before, Group acknowledged, long backoffMillis, int capacity, long nowMillis) {
+            ConsumerGroup before,
+            ConsumerGroup acknowledged,
+            long backoffMillis,
+            int capacity,
+            long nowMillis) {
         this.before = before;
         this.shares = new ArrayList<>(acknowledged.partitions());
         this.backoffMillis = backoffMillis;
@@ -46,11 +53,11 @@ final class RejectionApplier {
      * @param restarts true to restart the readers of the partitions. False only if the rejecting
      *     member owns the partitions and stays, because it then keeps its other in-flight events
      */
-    Group apply(List<RejectedEvent> events, boolean restarts) {
+    ConsumerGroup apply(List<RejectedEvent> events, boolean restarts) {
         events.stream()
                 .sorted(Comparator.comparingLong(each -> each.request().sequence()))
                 .forEach(each -> shares.set(each.request().partitionId(), with(each, restarts)));
-        Group next = before.withShares(shares);
+        ConsumerGroup next = before.withPartitions(shares);
         if (next.failedCount() - next.count(State.PARKED) < OUTAGE_STREAMS) {
             return next;
         }
@@ -59,10 +66,10 @@ final class RejectionApplier {
                 share.changing(State.EXHAUSTED, stream -> stream.delayedUntil(retryMillis)));
     }
 
-    private Share with(RejectedEvent rejected, boolean restarts) {
+    private PartitionState with(RejectedEvent rejected, boolean restarts) {
         int id = rejected.request().partitionId();
-        Share old = before.partitions().get(id);
-        Share share = shares.get(id);
+        PartitionState old = before.partitions().get(id);
+        PartitionState share = shares.get(id);
         Unacknowledged.Event event = rejected.event();
         if (restarts && (event == null || !old.isOpen(event.stream(), event.sequence()))) {
             return old; // voids the token, whose member has skipped the stream's later events
@@ -85,7 +92,7 @@ final class RejectionApplier {
             }
             next = current.fenced(); // the member will also skip a retry that is in flight
         } else if (previous == null && room-- <= 0) {
-            return heldBack(share, event, old.aside().deliveriesWith(event));
+            return heldBack(share, event, old.failures().deliveriesWith(event));
         } else {
             next =
                     failed(
@@ -96,30 +103,38 @@ final class RejectionApplier {
                                     ? nowMillis
                                     : Math.max(nowMillis, previous.failedMillis() + 1));
         }
-        Share changed = share.with(share.failed().with(next));
+        PartitionState changed = share.with(share.failed().with(next));
         return restarts ? changed.restarted() : changed;
     }
 
-    private Share heldBack(Share share, Unacknowledged.Event event, int deliveries) {
-        SetAside aside = share.aside();
+    private PartitionState heldBack(
+            PartitionState share, Unacknowledged.Event event, int deliveries) {
+        PartitionFailures failures = share.failures();
         long delay =
                 RedeliveryBackoff.delayMillis(backoffMillis, deliveries, before.maxDeliveries());
-        long round = Math.max(aside.round() + 1, nowMillis + delay);
-        return new Share(
+        long round = Math.max(failures.epoch() + 1, nowMillis + delay);
+        return new PartitionState(
                 event.sequence(),
                 share.owner(),
-                new SetAside(
-                        round, aside.suspectsEnd(), event.sequence(), deliveries, aside.streams()));
+                new PartitionFailures(
+                        round,
+                        failures.suspectsEnd(),
+                        event.sequence(),
+                        deliveries,
+                        failures.failed()));
     }
 
     private FailedStream failed(
-            RejectedEvent rejected, Unacknowledged.Event event, Share old, long failedMillis) {
+            RejectedEvent rejected,
+            Unacknowledged.Event event,
+            PartitionState old,
+            long failedMillis) {
         int limit = before.maxDeliveries();
         Attempts earlier = old.attemptsOf(event);
-        int deliveries = earlier.deliveries() + old.aside().deliveriesWith(event);
+        int deliveries = earlier.deliveries() + old.failures().deliveriesWith(event);
         // An event that has held back its partition has not had the long delay for an outage.
         boolean wasHeldBack =
-                old.aside().deliveriesWith(event) > 1 && old.aside().blamesRejection();
+                old.failures().deliveriesWith(event) > 1 && old.failures().blamesRejection();
         int failures = wasHeldBack && limit > 1 ? Math.min(deliveries, limit - 1) : deliveries;
         long delay = rejected.request().delayMillis();
         State state = delay == Rejection.PARK ? State.PARKED : State.DELAYED;

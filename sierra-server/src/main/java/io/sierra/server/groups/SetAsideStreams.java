@@ -4,6 +4,7 @@ import io.sierra.cluster.Node;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.internal.ConsumerClock;
@@ -192,7 +193,7 @@ public final class SetAsideStreams {
     }
 
     private static Summary summaryOf(GroupStateStream stream) {
-        Group group = stream.group();
+        ConsumerGroup group = stream.group();
         Needed streams = neededBy(stream);
         boolean isLarge = streams.count() > SetAside.MAX_STREAMS;
         return new Summary(
@@ -207,7 +208,8 @@ public final class SetAsideStreams {
     private static Needed neededBy(GroupStateStream stream) {
         Needed needed = new Needed(new HashMap<>());
         // An older filter unparks the events that it does not select, without handling them.
-        for (Group group : Arrays.asList(stream.group(), stream.options().history().saved())) {
+        for (ConsumerGroup group :
+                Arrays.asList(stream.group(), stream.options().history().saved())) {
             for (int id = 0; group != null && id < group.partitions().size(); id++) {
                 needed.add(id, group.partitions().get(id).failed());
             }

@@ -1,5 +1,6 @@
 package io.sierra.server.groups;
 
+import io.sierra.server.groups.internal.ConsumerGroup;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -60,7 +61,7 @@ record StoredGroup(
                 Math.max(bytes, MIN_ROOM_BYTES));
     }
 
-    @Nullable Group group() {
+    @Nullable ConsumerGroup group() {
         return state == null ? null : state.group();
     }
 

@@ -10,8 +10,11 @@ import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.GroupReport;
+import io.sierra.server.groups.internal.PartitionFailures;
+import io.sierra.server.groups.internal.PartitionState;
 import io.sierra.server.groups.internal.Receipt;
 import io.sierra.server.internal.ConsumerClock;
 import io.sierra.storage.StoreOptions;
@@ -67,24 +70,26 @@ final class CheckpointRewinderTest {
     void group_forgetsItsLostProgressAndFailures_onlyOnce() throws Exception {
         GroupStateStream stream =
                 new GroupStateStream(node, GROUP, new GroupCache(), ConsumerClock.SYSTEM);
-        SetAside parked =
-                SetAside.NOTHING
+        PartitionFailures parked =
+                PartitionFailures.NONE
                         .with(new Unacknowledged.Event(0, 79, "kept", 0), 1)
                         .with(new Unacknowledged.Event(0, 80, "lost", 0), 1);
         stream.createOrChange(_ ->
-                new Group(
+                new ConsumerGroup(
                         new Group.Filter(List.of(), ""),
                         0,
                         List.of(),
-                        List.of(new Group.Share(100, null, parked), new Group.Share(7, null))));
+                        List.of(
+                                new PartitionState(100, null, parked),
+                                new PartitionState(7, null))));
         PendingCut cut = new PendingCut(1, Map.of(0, 80L, 1, 9L), Set.of());
 
         rewind(cut);
 
         stream.refresh();
-        Group group = Objects.requireNonNull(stream.group());
+        ConsumerGroup group = Objects.requireNonNull(stream.group());
         assertThat(group.generation()).isOne();
-        assertThat(group.partitions()).extracting(Group.Share::next).containsExactly(80L, 7L);
+        assertThat(group.partitions()).extracting(PartitionState::next).containsExactly(80L, 7L);
         assertThat(group.partitions().getFirst().failed().all())
                 .extracting(FailedStream::id)
                 .containsExactly("kept");
@@ -142,11 +147,11 @@ parked.0.80=b
         GroupStateStream stream =
                 new GroupStateStream(node, GROUP, new GroupCache(), ConsumerClock.SYSTEM);
         stream.createOrChange(_ ->
-                new Group(
+                new ConsumerGroup(
                         new Group.Filter(List.of(), ""),
                         0,
                         List.of(),
-                        List.of(new Group.Share(100, null), new Group.Share(7, null))));
+                        List.of(new PartitionState(100, null), new PartitionState(7, null))));
         List<PendingCut> cuts =
                 List.of(
                         new PendingCut(3, Map.of(0, 80L), Set.of()),

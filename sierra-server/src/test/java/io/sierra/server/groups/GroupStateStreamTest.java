@@ -9,6 +9,7 @@ import io.sierra.cluster.NodeOptions;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStream.State;
 import io.sierra.server.groups.internal.FailedStreams;
@@ -50,7 +51,7 @@ final class GroupStateStreamTest {
                         NodeOptions.in(directory)
                                 .withStore(StoreOptions.defaults().withPartitioning(1, 1)));
         writer = otherNode();
-        writer.createOrChange(_ -> Group.startingAt(new long[] {CHECKPOINT}, ALL, 0));
+        writer.createOrChange(_ -> ConsumerGroup.startingAt(new long[] {CHECKPOINT}, ALL, 0));
     }
 
     @AfterEach
@@ -65,7 +66,7 @@ final class GroupStateStreamTest {
         return stream;
     }
 
-    private Group withFailures(Group group, int first, int count) {
+    private ConsumerGroup withFailures(ConsumerGroup group, int first, int count) {
         FailedStreams streams = group.partitions().getFirst().failed();
         for (int i = first; i < first + count; i++) {
             var attempts =
@@ -88,7 +89,7 @@ final class GroupStateStreamTest {
                                     random.nextInt(2),
                                     attempts));
         }
-        return group.withShares(List.of(group.partitions().getFirst().with(streams)));
+        return group.withPartitions(List.of(group.partitions().getFirst().with(streams)));
     }
 
     private void fail(int first, int count) throws Exception {
@@ -123,7 +124,7 @@ final class GroupStateStreamTest {
                 .isInstanceOf(AppendResult.Appended.class);
     }
 
-    private static Group groupOf(GroupStateStream stream) {
+    private static ConsumerGroup groupOf(GroupStateStream stream) {
         return Objects.requireNonNull(stream.group());
     }
 
@@ -174,9 +175,9 @@ final class GroupStateStreamTest {
     @Test
     void olderReleaseOrMissingPart_restartsTheMembersAtTheFirstFailedEvent() throws Exception {
         fail(0, 2_000);
-        Group expected = Group.startingAt(new long[] {7}, ALL, /* generation= */ 1);
+        ConsumerGroup expected = ConsumerGroup.startingAt(new long[] {7}, ALL, /* generation= */ 1);
 
-        assertThat(GroupText.read(payloadAt(writer.stored().version()))).isEqualTo(expected);
+        assertThat(GroupText.readModel(payloadAt(writer.stored().version()))).isEqualTo(expected);
         lose(2, 2);
         assertThat(otherNode().group()).isEqualTo(expected);
     }
@@ -231,7 +232,7 @@ final class GroupStateStreamTest {
     void scarceMemory_stopsOnlyLargeGroups() {
         StateBudget budget = new StateBudget(16 << 20);
         GroupMemory memory = new GroupMemory(budget, 1);
-        Group large = withFailures(groupOf(writer), 0, 500);
+        ConsumerGroup large = withFailures(groupOf(writer), 0, 500);
         assertThat(memory.isFull(large, writer)).isFalse();
 
         budget.add(budget.limitBytes());

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.Group.Member;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.ScaledTest;
@@ -33,7 +34,7 @@ final class GroupStateTest {
     }
 
     /** Hands partitions over, as the members' nodes would, until the group is balanced. */
-    private static Group rebalanced(Group group) {
+    private static ConsumerGroup rebalanced(ConsumerGroup group) {
         for (Member member : group.members()) {
             for (int id : group.partitionsToMove(member.id())) {
                 return rebalanced(
@@ -48,7 +49,8 @@ final class GroupStateTest {
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void randomJoinsAndLeaves_keepPartitionsEvenlyAssigned(long seed) throws IOException {
         Random random = new Random(seed);
-        Group group = Group.startingAt(new long[1 + random.nextInt(100)], FILTER, 0);
+        ConsumerGroup group =
+                ConsumerGroup.startingAt(new long[1 + random.nextInt(100)], FILTER, 0);
         List<Member> members = new ArrayList<>();
         for (int change = 0; change < 200; change++) {
             if (members.isEmpty() || random.nextInt(5) < 2) {
@@ -61,7 +63,7 @@ final class GroupStateTest {
             group = rebalanced(group);
 
             assertThat(group.members()).isEqualTo(members);
-            Group current = group;
+            ConsumerGroup current = group;
             IntSummaryStatistics counts =
                     members.stream()
                             .mapToInt(member -> current.partitionsOf(member.id()).size())
@@ -70,7 +72,7 @@ final class GroupStateTest {
                 assertThat(counts.getSum()).isEqualTo(group.partitions().size());
                 assertThat(counts.getMax() - counts.getMin()).isLessThanOrEqualTo(1);
             }
-            assertThat(GroupText.read(GroupText.write(group))).isEqualTo(group);
+            assertThat(GroupText.readModel(GroupText.write(group))).isEqualTo(group);
         }
     }
 
@@ -82,7 +84,7 @@ final class GroupStateTest {
             throws IOException {
         Random random = new Random(seed);
         int count = 32;
-        Group group = Group.startingAt(new long[count], FILTER, 0);
+        ConsumerGroup group = ConsumerGroup.startingAt(new long[count], FILTER, 0);
         for (int i = 0; i < 5; i++) {
             group = group.with(new Member(UUID.randomUUID(), "w" + i, i % 3, 0), FILTER);
         }
@@ -111,7 +113,7 @@ final class GroupStateTest {
                             .mapToInt(one -> sound.getOrDefault(one.id(), 0))
                             .summaryStatistics();
             assertThat(counts.getMax() - counts.getMin()).isLessThanOrEqualTo(1);
-            assertThat(GroupText.read(GroupText.write(group))).isEqualTo(group);
+            assertThat(GroupText.readModel(GroupText.write(group))).isEqualTo(group);
         }
     }
 
@@ -122,29 +124,29 @@ final class GroupStateTest {
     @Test
     void stallsAndTimeouts_surviveSerialization() throws IOException {
         Member gone = member("gone");
-        Group group =
-                Group.startingAt(new long[2], FILTER, 0)
+        ConsumerGroup group =
+                ConsumerGroup.startingAt(new long[2], FILTER, 0)
                         .with(gone, FILTER)
                         .with(member("").with(new Group.Hang("客户", 7), Set.of()), FILTER)
                         .timedOut(gone.id(), new Group.Timeout("größe", 8))
                         .setTo(new long[2]);
 
         assertThat(group.lastTimeout()).isEqualTo(new Group.Timeout("größe", 8));
-        assertThat(GroupText.read(GroupText.write(group))).isEqualTo(group);
+        assertThat(GroupText.readModel(GroupText.write(group))).isEqualTo(group);
     }
 
     @Test
     void checkpoint_isAdvancedOnlyByPartitionOwner() {
         Member first = member("first");
         Member second = member("second");
-        Group group =
+        ConsumerGroup group =
                 rebalanced(
-                        Group.startingAt(new long[2], FILTER, 0)
+                        ConsumerGroup.startingAt(new long[2], FILTER, 0)
                                 .with(first, FILTER)
                                 .with(second, FILTER));
         Map<Integer, Long> all = Map.of(0, 7L, 1, 7L);
 
-        Group moved = group.moved(first.id(), all);
+        ConsumerGroup moved = group.moved(first.id(), all);
 
         assertThat(moved.partitionsOf(first.id()).values()).containsExactly(7L);
         assertThat(moved.partitionsOf(second.id())).isEqualTo(group.partitionsOf(second.id()));
@@ -155,7 +157,7 @@ final class GroupStateTest {
                                 + firstNext(group, first));
     }
 
-    private static long firstNext(Group group, Member member) {
+    private static long firstNext(ConsumerGroup group, Member member) {
         return group.partitionsOf(member.id()).values().iterator().next();
     }
 }

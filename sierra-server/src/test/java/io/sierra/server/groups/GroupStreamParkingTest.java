@@ -10,8 +10,12 @@ import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.Group.Member;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.PartitionFailures;
+import io.sierra.server.groups.internal.PartitionState;
 import io.sierra.server.groups.internal.Receipt;
+import io.sierra.server.groups.internal.RedeliveryBackoff;
 import io.sierra.server.groups.internal.StreamProgress;
 import java.io.IOException;
 import java.util.List;
@@ -26,8 +30,8 @@ final class GroupStreamParkingTest {
     private static final Filter ALL = new Filter(List.of(), "");
     private static final Member MEMBER = new Member(new UUID(0, 1), "", 0, 0);
 
-    private Group group =
-            Group.startingAt(new long[1], ALL, 0).withMaxDeliveries(2).with(MEMBER, ALL);
+    private ConsumerGroup group =
+            ConsumerGroup.startingAt(new long[1], ALL, 0).withMaxDeliveries(2).with(MEMBER, ALL);
 
     private void endWithOnly(long sequence, String stream) {
         Unacknowledged.Event event =
@@ -48,8 +52,8 @@ final class GroupStreamParkingTest {
             group = group.suspecting(MEMBER.id(), new Unacknowledged(Map.of(0, 7L), null), 1, 1000);
         }
 
-        assertThat(group.waiting()).isEmpty();
-        assertThat(group.partitions().getFirst().aside().suspectsEnd()).isEqualTo(7);
+        assertThat(GroupConverter.toSnapshot(group).waiting()).isEmpty();
+        assertThat(group.partitions().getFirst().failures().suspectsEnd()).isEqualTo(7);
     }
 
     @Test
@@ -57,7 +61,7 @@ final class GroupStreamParkingTest {
         endWithOnly(0, "a");
         endWithOnly(1, "a");
 
-        assertThat(group.waiting()).isEmpty();
+        assertThat(GroupConverter.toSnapshot(group).waiting()).isEmpty();
     }
 
     @Test
@@ -79,12 +83,12 @@ final class GroupStreamParkingTest {
     void retryAtTheCheckpoint_asAnOlderNodeStoresASkip_rejoins() {
         var skipped = new AsideStream("a", 0, 5, 1, AsideStream.State.DUE);
         group =
-                group.withShares(
+                group.withPartitions(
                         List.of(
-                                new Group.Share(
+                                new PartitionState(
                                         5,
                                         MEMBER.id(),
-                                        new SetAside(1, 0, 0, 0, List.of(skipped)))));
+                                        new SetAside(1, 0, 0, 0, List.of(skipped)).toModel())));
 
         rejoinAt(5);
 
@@ -109,9 +113,9 @@ final class GroupStreamParkingTest {
     void resettingCheckpoints_unparksAllStreams() {
         park(4, "a");
 
-        Group set = group.setTo(new long[1]);
+        ConsumerGroup set = group.setTo(new long[1]);
 
-        assertThat(set.waiting()).isEmpty();
+        assertThat(GroupConverter.toSnapshot(set).waiting()).isEmpty();
         assertThat(set.maxDeliveries()).isEqualTo(2);
     }
 
@@ -124,19 +128,20 @@ final class GroupStreamParkingTest {
         byte[] unknown =
                 new String(text, UTF_8).replace("\"aside\"", "\"unknown\"").getBytes(UTF_8);
 
-        assertThat(GroupText.read(text)).isEqualTo(group);
-        assertThat(GroupText.read(unknown).partitionsOf(MEMBER.id())).containsEntry(0, 4L);
+        assertThat(GroupText.readModel(text)).isEqualTo(group);
+        assertThat(GroupText.readModel(unknown).partitionsOf(MEMBER.id())).containsEntry(0, 4L);
     }
 
     @Test
     void streamParkedInTheFirstEpoch_isStoredWithAnEpochThatOlderServersHonor() throws IOException {
-        SetAside aside = SetAside.NOTHING.with(new Unacknowledged.Event(0, 4, "a", 0), 1);
-        group = group.withShares(List.of(new Group.Share(5, MEMBER.id(), aside)));
+        PartitionFailures failures =
+                PartitionFailures.NONE.with(new Unacknowledged.Event(0, 4, "a", 0), 1);
+        group = group.withPartitions(List.of(new PartitionState(5, MEMBER.id(), failures)));
 
         byte[] text = GroupText.write(group);
 
         assertThat(new String(text, UTF_8)).doesNotContain("\"round\":0");
-        assertThat(GroupText.read(text)).isEqualTo(group);
+        assertThat(GroupText.readModel(text)).isEqualTo(group);
     }
 
     @Test
@@ -211,7 +216,9 @@ final class GroupStreamParkingTest {
         park(2, "b");
         park(6, "a");
 
-        assertThat(group.waiting()).extracting(AsideStream::sequence).containsExactly(4L);
+        assertThat(GroupConverter.toSnapshot(group).waiting())
+                .extracting(AsideStream::sequence)
+                .containsExactly(4L);
     }
 
     private static void requireParking(ClusterStatus cluster) throws GroupException {

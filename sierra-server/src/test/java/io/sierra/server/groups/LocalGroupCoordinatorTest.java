@@ -11,9 +11,12 @@ import io.sierra.cluster.NodeOptions;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Filter;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
+import io.sierra.server.groups.internal.PartitionFailures;
+import io.sierra.server.groups.internal.PartitionState;
 import io.sierra.server.groups.internal.Receipt;
 import io.sierra.server.groups.internal.StreamProgress;
 import io.sierra.server.internal.ConsumerClock;
@@ -161,13 +164,13 @@ final class LocalGroupCoordinatorTest {
                 node, GroupStateStream.idOf("g"), new GroupCache(), ConsumerClock.SYSTEM);
     }
 
-    private Group state() throws IOException {
+    private ConsumerGroup state() throws IOException {
         GroupStateStream stream = stream();
         stream.refresh();
         return Objects.requireNonNull(stream.group());
     }
 
-    private void change(UnaryOperator<Group> change) throws Exception {
+    private void change(UnaryOperator<ConsumerGroup> change) throws Exception {
         stream().change(change);
     }
 
@@ -178,12 +181,12 @@ final class LocalGroupCoordinatorTest {
     @Test
     void parkedEventThatIsLostWithoutATombstone_releasesItsStream() {
         isRepaired = true;
-        Group.Share share =
-                new Group.Share(
+        PartitionState share =
+                new PartitionState(
                         1,
                         POLLER,
-                        SetAside.NOTHING.with(new Unacknowledged.Event(0, 0, "s", 0), 0));
-        Group parked = new Group(ALL, 0, List.of(), List.of(share));
+                        PartitionFailures.NONE.with(new Unacknowledged.Event(0, 0, "s", 0), 0));
+        ConsumerGroup parked = new ConsumerGroup(ALL, 0, List.of(), List.of(share));
 
         var obsolete =
                 new ObsoleteFailureDetector(
@@ -365,7 +368,7 @@ final class LocalGroupCoordinatorTest {
         }
 
         @Override
-        public Acknowledgement acknowledgementFor(Group state, FilterOptions options) {
+        public Acknowledgement acknowledgementFor(ConsumerGroup state, FilterOptions options) {
             return this;
         }
 
@@ -403,7 +406,7 @@ final class LocalGroupCoordinatorTest {
         }
 
         @Override
-        public Map<Integer, Long> positionsIn(Group state) {
+        public Map<Integer, Long> positionsIn(ConsumerGroup state) {
             return Map.of(0, 7L);
         }
 
@@ -461,7 +464,7 @@ final class LocalGroupCoordinatorTest {
         group.reconcile();
         group.reconcile();
 
-        assertThat(state().partitions().getFirst().aside().deliveries()).isEqualTo(failures);
+        assertThat(state().partitions().getFirst().failures().deliveries()).isEqualTo(failures);
     }
 
     @Test
@@ -518,9 +521,9 @@ final class LocalGroupCoordinatorTest {
         runRelease(2, /* next= */ 3);
         Unacknowledged.Event event = new Unacknowledged.Event(0, 1, "s", 0);
         change(known -> {
-            List<Group.Share> shares = new ArrayList<>(known.partitions());
-            shares.set(0, new Group.Share(3, null, SetAside.NOTHING.with(event, 1)));
-            return known.withShares(shares);
+            List<PartitionState> shares = new ArrayList<>(known.partitions());
+            shares.set(0, new PartitionState(3, null, PartitionFailures.NONE.with(event, 1)));
+            return known.withPartitions(shares);
         });
         joinRelease(1);
         change(known ->

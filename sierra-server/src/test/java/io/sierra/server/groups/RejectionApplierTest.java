@@ -2,6 +2,7 @@ package io.sierra.server.groups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.groups.internal.Rejection;
@@ -21,7 +22,7 @@ final class RejectionApplierTest {
     private static final long NOW_MILLIS = 1_000;
     private static final long HELD_BACK = SetAside.MAX_STREAMS;
 
-    private Group group = Group.startingAt(new long[1], ALL, 0).with(MEMBER, ALL);
+    private ConsumerGroup group = ConsumerGroup.startingAt(new long[1], ALL, 0).with(MEMBER, ALL);
 
     @ParameterizedTest
     @CsvSource({"5, 3", "5, 4", "5, 9", "2, 1"})
@@ -57,7 +58,7 @@ final class RejectionApplierTest {
         var retry =
                 new StreamProgress(
                         0, "s" + sequence, NOW_MILLIS, sequence + 1, 1, /* rejoins= */ false);
-        Group acknowledged =
+        ConsumerGroup acknowledged =
                 group.advanced(List.of(retry)).moved(MEMBER.id(), Map.of(0, sequence + 1));
         RejectionApplier applier =
                 new RejectionApplier(

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.Node;
 import io.sierra.protocol.internal.EventHash;
-import io.sierra.server.groups.Group;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.Receipt;
@@ -77,14 +77,14 @@ record GroupToken(
         static StreamCursor of(StreamProgress progress) {
             return new StreamCursor(
                     progress.partitionId(),
-                    FailedStream.ticketOf(progress.stream(), progress.failedMillis()),
+                    FailedStream.ticketOf(progress.stream(), progress.epoch()),
                     progress.next(),
                     progress.version());
         }
     }
 
     @Override
-    public List<StreamProgress> progressIn(Group group) {
+    public List<StreamProgress> progressIn(ConsumerGroup group) {
         Map<Integer, Map<Long, StreamCursor>> byPartition = new HashMap<>();
         streams.forEach(each ->
                 byPartition
@@ -93,9 +93,9 @@ record GroupToken(
         byPartition.keySet().removeIf(id -> id >= group.partitions().size());
         List<StreamProgress> found = new ArrayList<>();
         byPartition.forEach((id, tickets) -> {
-            for (FailedStream stream : group.partitions().get(id).aside().failed().all()) {
+            for (FailedStream stream : group.partitions().get(id).failures().failed().all()) {
                 StreamCursor known =
-                        tickets.get(FailedStream.ticketOf(stream.id(), stream.failedMillis()));
+                        tickets.get(FailedStream.ticketOf(stream.id(), stream.epoch()));
                 if (known != null) {
                     found.add(StreamProgress.of(id, stream, known.next(), known.version()));
                 }
@@ -110,13 +110,13 @@ record GroupToken(
     }
 
     @Override
-    public Map<Integer, Long> positionsIn(Group group) {
+    public Map<Integer, Long> positionsIn(ConsumerGroup group) {
         Map<Integer, Long> positions = new HashMap<>();
         for (Checkpoint checkpoint : checkpoints) {
             int id = checkpoint.partitionId();
             if (generation == group.generation()
                     && id < group.partitions().size()
-                    && checkpoint.round() == (int) group.partitions().get(id).aside().round()) {
+                    && checkpoint.round() == (int) group.partitions().get(id).failures().epoch()) {
                 positions.put(id, checkpoint.next());
             }
         }

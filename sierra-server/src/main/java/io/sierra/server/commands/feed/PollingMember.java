@@ -12,12 +12,13 @@ import io.sierra.server.commands.internal.InFlightTracker.Snapshot;
 import io.sierra.server.commands.internal.RetryReader;
 import io.sierra.server.commands.internal.TrackedMember;
 import io.sierra.server.connection.RefusedException;
-import io.sierra.server.groups.Group;
 import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.groups.Unacknowledged;
+import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
+import io.sierra.server.groups.internal.PartitionState;
 import io.sierra.server.groups.internal.Receipt;
 import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.groups.internal.Rejection;
@@ -281,7 +282,8 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     }
 
     @Override
-    public @Nullable Acknowledgement acknowledgementFor(Group group, FilterOptions options) {
+    public @Nullable Acknowledgement acknowledgementFor(
+            ConsumerGroup group, FilterOptions options) {
         int filterHash =
                 FeedArguments.filterHashOf(
                         group.filter().names().stream().map(name -> name.getBytes(UTF_8)).toList(),
@@ -324,9 +326,9 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
 
     /** Also skips the events that a late acknowledgement of another consumer has covered. */
     @Override
-    public void assign(
-            SortedMap<Integer, Long> partitions, long generation, List<Group.Share> shares) {
-        super.assign(partitions, generation, shares);
+    public void assignWithFailures(
+            SortedMap<Integer, Long> partitions, long generation, List<PartitionState> shares) {
+        super.assignWithFailures(partitions, generation, shares);
         for (int each : tracker.snapshot().reading().keySet()) {
             tracker.onRead(each, partitions.getOrDefault(each, 0L));
         }

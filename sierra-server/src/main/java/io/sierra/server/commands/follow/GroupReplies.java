@@ -14,6 +14,7 @@ import io.sierra.server.groups.Group.Timeout;
 import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.groups.internal.GroupReport;
+import io.sierra.server.groups.internal.GroupSummary;
 import io.sierra.server.resp.ReplyKey;
 import io.sierra.server.resp.RespWriter;
 import java.io.IOException;
@@ -180,7 +181,7 @@ final class GroupReplies {
     }
 
     /** Writes one group. Fields that report problems are omitted when empty. */
-    private static void write(Groups.Status status, GroupReport report, RespWriter out) {
+    private static void write(GroupSummary status, GroupReport report, RespWriter out) {
         List<Integer> unreadable = status.group().unreadable();
         Timeout timeout = status.group().lastTimeout();
         int maxDeliveries = status.group().maxDeliveries();

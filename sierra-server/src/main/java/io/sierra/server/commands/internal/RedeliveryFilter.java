@@ -3,8 +3,8 @@ package io.sierra.server.commands.internal;
 import static io.sierra.storage.read.internal.EventViews.streamIdBytesOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.sierra.server.groups.Group.Share;
 import io.sierra.server.groups.internal.FailedStreams;
+import io.sierra.server.groups.internal.PartitionState;
 import io.sierra.server.groups.internal.Receipt;
 import io.sierra.server.groups.internal.StreamProgress;
 import io.sierra.storage.read.EventView;
@@ -20,12 +20,12 @@ public record RedeliveryFilter(long round, long next, long suspectsEnd, FailedSt
     /** Delivers all events, as many at a time as the window allows. */
     static final RedeliveryFilter PLAIN = new RedeliveryFilter(0, 0, 0, FailedStreams.NONE);
 
-    static RedeliveryFilter of(Share share) {
+    static RedeliveryFilter of(PartitionState share) {
         return new RedeliveryFilter(
-                share.aside().round(),
+                share.failures().epoch(),
                 share.next(),
-                share.aside().suspectsEnd(),
-                share.aside().failed());
+                share.failures().suspectsEnd(),
+                share.failures().failed());
     }
 
     RedeliveryFilter advanced(StreamProgress progress) {

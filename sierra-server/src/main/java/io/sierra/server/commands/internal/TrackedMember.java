@@ -15,11 +15,11 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.internal.InFlightTracker.GroupInstruction;
 import io.sierra.server.commands.internal.InFlightTracker.Snapshot;
 import io.sierra.server.groups.Group.Filter;
-import io.sierra.server.groups.Group.Share;
 import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.GroupMember;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.groups.Unacknowledged;
+import io.sierra.server.groups.internal.PartitionState;
 import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.groups.internal.RetriedEvent;
 import io.sierra.server.groups.internal.StreamProgress;
@@ -190,11 +190,12 @@ public abstract class TrackedMember implements GroupMember {
     }
 
     @Override
-    public void assign(SortedMap<Integer, Long> partitions, long generation, List<Share> shares) {
+    public void assignWithFailures(
+            SortedMap<Integer, Long> partitions, long generation, List<PartitionState> shares) {
         Map<Integer, RedeliveryFilter> filters = new HashMap<>();
         for (int partitionId : partitions.keySet()) {
-            Share share = shares.get(partitionId);
-            if (share.aside().round() != 0 || !share.aside().failed().isEmpty()) {
+            PartitionState share = shares.get(partitionId);
+            if (share.failures().epoch() != 0 || !share.failures().failed().isEmpty()) {
                 filters.put(partitionId, RedeliveryFilter.of(share));
             }
         }

@@ -10,14 +10,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param version the stream version at the cursor, or a lower version
  * @param sequence the partition sequence from which the stream's events are unacknowledged
- * @param failedMillis when the stream was parked or delayed; also tells its failures apart
+ * @param epoch grows with each rejection, which voids the acknowledgements in flight
  * @param dueMillis the end of the latest delay, which orders the streams of one state
  */
 public record FailedStream(
         String id,
         long version,
         long sequence,
-        long failedMillis,
+        long epoch,
         State state,
         long dueMillis,
         Attempts attempts) {
@@ -101,12 +101,17 @@ public record FailedStream(
     public record Reason(long sequence, int revision) {}
 
     /** Returns a non-negative hash that stands for one failure of a stream in a token. */
-    public static long ticketOf(String id, long failedMillis) {
-        long hash = FNV_PRIME * ~failedMillis;
+    public static long ticketOf(String id, long epoch) {
+        long hash = FNV_PRIME * ~epoch;
         for (int i = 0; i < id.length(); i++) {
             hash = Long.rotateLeft((hash ^ id.charAt(i)) * FNV_PRIME, 29);
         }
         return hash & Long.MAX_VALUE;
+    }
+
+    /** Returns when the stream was parked or delayed. */
+    public long failedMillis() {
+        return Epochs.millisOf(epoch);
     }
 
     /** Ends the wait. A parked event gets its full number of deliveries again. */
@@ -132,7 +137,7 @@ public record FailedStream(
                         id,
                         newSequence > sequence ? newVersion : Math.max(version, newVersion),
                         Math.max(sequence, newSequence),
-                        failedMillis,
+                        epoch,
                         state,
                         dueMillis,
                         attempts);
@@ -156,8 +161,7 @@ public record FailedStream(
 
     /** Voids the acknowledgements of the events that are in flight. */
     public FailedStream fenced() {
-        return new FailedStream(
-                id, version, sequence, failedMillis + 1, state, dueMillis, attempts);
+        return new FailedStream(id, version, sequence, epoch + 1, state, dueMillis, attempts);
     }
 
     private Attempts attemptsWith(int crashes, long suspect) {
@@ -173,6 +177,6 @@ public record FailedStream(
             throw new IllegalStateException(
                     "stream " + id + " cannot go from " + state + " to " + next);
         }
-        return new FailedStream(id, version, sequence, failedMillis, next, due, newAttempts);
+        return new FailedStream(id, version, sequence, epoch, next, due, newAttempts);
     }
 }

@@ -73,7 +73,7 @@ public final class FailedStreams {
     /** Returns the stream of a report, or null if the stream has rejoined or failed again. */
     public @Nullable FailedStream find(StreamProgress progress) {
         FailedStream stream = find(progress.stream());
-        return stream != null && stream.failedMillis() == progress.failedMillis() ? stream : null;
+        return stream != null && stream.epoch() == progress.epoch() ? stream : null;
     }
 
     /** Returns all streams, sorted by id. */
@@ -152,8 +152,7 @@ public final class FailedStreams {
             return this;
         }
         TreePSet<FailedStream> others = old == null ? queue : queue.minus(old);
-        long hash =
-                old == null || next == null ? FailedStream.ticketOf(id, /* failedMillis= */ 0) : 0;
+        long hash = old == null || next == null ? FailedStream.ticketOf(id, /* epoch= */ 0) : 0;
         return next == null
                 ? new FailedStreams(byId.minus(id), others, idHashes - hash, base, changed.plus(id))
                 : new FailedStreams(

@@ -3,7 +3,6 @@ package io.sierra.server.groups.internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.Node;
-import io.sierra.server.groups.Group;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.GroupMember;
 import java.util.List;
@@ -27,7 +26,7 @@ public interface NamedMember extends GroupMember {
     }
 
     /** Returns the stored member of a consumer, or null. */
-    static @Nullable Member find(String consumer, Group group) {
+    static @Nullable Member find(String consumer, ConsumerGroup group) {
         return group.members().stream()
                 .filter(each -> each.name().equals(consumer))
                 .filter(each -> each.id().getMostSignificantBits() == idPrefixOf(consumer))
@@ -39,7 +38,7 @@ public interface NamedMember extends GroupMember {
      * Returns what the joining request acknowledges, or null if its token is not for this filter
      * and generation.
      */
-    @Nullable Acknowledgement acknowledgementFor(Group group, FilterOptions filter);
+    @Nullable Acknowledgement acknowledgementFor(ConsumerGroup group, FilterOptions filter);
 
     /** Returns the events that the joining request rejects. */
     default List<Rejection> rejections() {
@@ -64,10 +63,10 @@ public interface NamedMember extends GroupMember {
         long incarnation();
 
         /** Returns the positions that no reset of the group and no parking has invalidated. */
-        Map<Integer, Long> positionsIn(Group group);
+        Map<Integer, Long> positionsIn(ConsumerGroup group);
 
         /** Returns what the token acknowledges in the group's failed streams. */
-        default List<StreamProgress> progressIn(Group group) {
+        default List<StreamProgress> progressIn(ConsumerGroup group) {
             return List.of();
         }
 

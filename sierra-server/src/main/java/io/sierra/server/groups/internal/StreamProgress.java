@@ -7,25 +7,14 @@ package io.sierra.server.groups.internal;
  * @param rejoins true if the member's partition reader delivers the stream from {@code next} on
  */
 public record StreamProgress(
-        int partitionId,
-        String stream,
-        long failedMillis,
-        long next,
-        long version,
-        boolean rejoins) {
+        int partitionId, String stream, long epoch, long next, long version, boolean rejoins) {
     public static StreamProgress of(int partitionId, FailedStream stream, long next, long version) {
         return new StreamProgress(
-                partitionId,
-                stream.id(),
-                stream.failedMillis(),
-                next,
-                version,
-                /* rejoins= */ false);
+                partitionId, stream.id(), stream.epoch(), next, version, /* rejoins= */ false);
     }
 
     public StreamProgress rejoining() {
-        return new StreamProgress(
-                partitionId, stream, failedMillis, next, version, /* rejoins= */ true);
+        return new StreamProgress(partitionId, stream, epoch, next, version, /* rejoins= */ true);
     }
 
     /** Returns the report of a member that has acknowledged a position, and reads no further. */
@@ -33,7 +22,7 @@ public record StreamProgress(
         return new StreamProgress(
                 partitionId,
                 stream,
-                failedMillis,
+                epoch,
                 rejoins ? Math.max(next, position) : next,
                 version,
                 /* rejoins= */ false);

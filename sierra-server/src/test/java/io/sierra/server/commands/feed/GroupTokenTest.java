@@ -4,10 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.commands.feed.GroupToken.Checkpoint;
-import io.sierra.server.groups.Group;
 import io.sierra.server.groups.Group.Filter;
-import io.sierra.server.groups.Group.Share;
-import io.sierra.server.groups.SetAside;
+import io.sierra.server.groups.internal.ConsumerGroup;
+import io.sierra.server.groups.internal.FailedStreams;
+import io.sierra.server.groups.internal.PartitionFailures;
+import io.sierra.server.groups.internal.PartitionState;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -38,11 +39,12 @@ final class GroupTokenTest {
     @Test
     void positions_ofAnotherGenerationOrParkingEpoch_areIgnored() {
         Filter all = new Filter(List.of(), "");
-        SetAside laterEpoch = new SetAside(1, 0, 0, 0, List.of());
-        List<Share> shares = List.of(new Share(0, null), new Share(0, null, laterEpoch));
+        PartitionFailures laterEpoch = new PartitionFailures(1, 0, 0, 0, FailedStreams.NONE);
+        List<PartitionState> shares =
+                List.of(new PartitionState(0, null), new PartitionState(0, null, laterEpoch));
 
-        assertThat(token.positionsIn(new Group(all, 3, List.of(), shares)))
+        assertThat(token.positionsIn(new ConsumerGroup(all, 3, List.of(), shares)))
                 .isEqualTo(Map.of(0, 5L));
-        assertThat(token.positionsIn(new Group(all, 4, List.of(), shares))).isEmpty();
+        assertThat(token.positionsIn(new ConsumerGroup(all, 4, List.of(), shares))).isEmpty();
     }
 }

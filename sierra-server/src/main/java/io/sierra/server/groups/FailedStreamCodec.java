@@ -14,16 +14,16 @@ import java.util.Iterator;
  * the {@code "rejections"} of the options. In {@link GroupRecords}, a stream is a row.
  */
 @SuppressWarnings("deprecation") // the objects are those of the released view
-final class FailedStreamText {
+final class FailedStreamCodec {
     private static final long NO_REASON = -1;
 
-    private FailedStreamText() {}
+    private FailedStreamCodec() {}
 
     static void writeRow(FailedStream stream, ArrayNode row) {
         Attempts attempts = stream.attempts();
         row.add(stream.version())
                 .add(stream.sequence())
-                .add(stream.failedMillis())
+                .add(stream.epoch())
                 .add(stream.state().name())
                 .add(stream.dueMillis());
         row.add(attempts.rejections()).add(attempts.crashes()).add(attempts.suspectsEnd());
@@ -54,7 +54,7 @@ final class FailedStreamText {
         out.put("id", stream.id())
                 .put("version", stream.version())
                 .put("sequence", stream.sequence())
-                .put("at", stream.failedMillis())
+                .put("at", stream.epoch())
                 .put("state", AsideStream.of(stream).state().name());
         Attempts attempts = stream.attempts();
         if (attempts.rejections() > 0 || stream.state() == State.DELAYED) {
@@ -104,7 +104,7 @@ final class FailedStreamText {
                 id,
                 plain.version(),
                 plain.sequence(),
-                plain.failedMillis(),
+                plain.epoch(),
                 state,
                 state == State.DELAYED ? retryMillis : 0,
                 new Attempts(
@@ -115,6 +115,6 @@ final class FailedStreamText {
     }
 
     private static String keyOf(int partitionId, FailedStream stream) {
-        return partitionId + "/" + stream.failedMillis() + "/" + stream.id();
+        return partitionId + "/" + stream.epoch() + "/" + stream.id();
     }
 }

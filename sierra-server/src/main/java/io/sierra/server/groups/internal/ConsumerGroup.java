@@ -1,0 +1,484 @@
+package io.sierra.server.groups.internal;
+
+import io.sierra.server.groups.Group;
+import io.sierra.server.groups.Group.Filter;
+import io.sierra.server.groups.Group.Member;
+import io.sierra.server.groups.Group.Timeout;
+import io.sierra.server.groups.Unacknowledged;
+import io.sierra.server.groups.internal.FailedStream.State;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import java.util.function.ToLongBiFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The immutable state of a consumer group: members, partition assignments and checkpoints.
+ *
+ * @param filter shared by all members, because an event that one member skips reaches no other
+ * @param generation changes whenever the checkpoints are set, or a deleted group's name is reused.
+ *     Checkpoints of an earlier generation are ignored
+ * @param partitions indexed by partition id
+ * @param lastTimeout null if no member has ever timed out
+ * @param maxDeliveries failed deliveries after which an event is {@linkplain PartitionFailures
+ *     parked}; 0 to never park
+ */
+public record ConsumerGroup(
+        Filter filter,
+        long generation,
+        List<Member> members,
+        List<PartitionState> partitions,
+        @Nullable Timeout lastTimeout,
+        int maxDeliveries) {
+    public ConsumerGroup {
+        members = List.copyOf(members);
+        partitions = List.copyOf(partitions);
+    }
+
+    /** Creates a group that never parks events. */
+    public ConsumerGroup(
+            Filter filter, long generation, List<Member> members, List<PartitionState> partitions) {
+        this(
+                filter,
+                generation,
+                members,
+                partitions,
+                /* lastTimeout= */ null,
+                /* maxDeliveries= */ 0);
+    }
+
+    private ConsumerGroup with(List<Member> newMembers, List<PartitionState> newPartitions) {
+        return new ConsumerGroup(
+                filter, generation, newMembers, newPartitions, lastTimeout, maxDeliveries);
+    }
+
+    public ConsumerGroup withPartitions(List<PartitionState> shares) {
+        return with(members, shares);
+    }
+
+    public ConsumerGroup withEach(UnaryOperator<PartitionState> change) {
+        return withPartitions(partitions.stream().map(change).toList());
+    }
+
+    private ConsumerGroup with(int partitionId, PartitionState share) {
+        List<PartitionState> shares = new ArrayList<>(partitions);
+        shares.set(partitionId, share);
+        return withPartitions(shares);
+    }
+
+    /** Returns a group without members, at the given checkpoints. */
+    public static ConsumerGroup startingAt(long[] positions, Filter filter, long generation) {
+        List<PartitionState> partitions = new ArrayList<>(positions.length);
+        for (long next : positions) {
+            partitions.add(new PartitionState(next, null));
+        }
+        return new ConsumerGroup(filter, generation, List.of(), partitions);
+    }
+
+    public boolean has(UUID member) {
+        return memberOf(member) != null;
+    }
+
+    public @Nullable Member memberOf(UUID id) {
+        return members.stream().filter(known -> known.id().equals(id)).findAny().orElse(null);
+    }
+
+    /** Returns the number of unacknowledged events, given the end of each partition. */
+    public long lag(ToLongBiFunction<Integer, Long> ofPartition) {
+        long lag = 0;
+        for (int id = 0; id < partitions.size(); id++) {
+            lag += ofPartition.applyAsLong(id, partitions.get(id).next());
+        }
+        return lag;
+    }
+
+    /** Returns a member's partitions, each with the sequence at which reading resumes. */
+    public SortedMap<Integer, Long> partitionsOf(UUID member) {
+        SortedMap<Integer, Long> found = new TreeMap<>();
+        for (int id = 0; id < partitions.size(); id++) {
+            if (member.equals(partitions.get(id).owner())) {
+                found.put(id, partitions.get(id).next());
+            }
+        }
+        return found;
+    }
+
+    /**
+     * Returns the partitions that some member cannot read. They are balanced separately, so that
+     * rebalancing does not move them back to that member.
+     */
+    private Set<Integer> degraded() {
+        Set<Integer> degraded = new HashSet<>();
+        members.forEach(member -> degraded.addAll(member.unreadable()));
+        return degraded;
+    }
+
+    /** Returns the sorted ids of the partitions that no member can read. */
+    public List<Integer> unreadable() {
+        return Group.unreadableBy(members);
+    }
+
+    /** Returns a member's partitions beyond its fair share, and those that only others can read. */
+    public Set<Integer> partitionsToMove(UUID member) {
+        Set<Integer> degraded = degraded();
+        Set<Integer> found = new HashSet<>();
+        int surplus = surplusOf(member);
+        for (int id : partitionsOf(member).reversed().keySet()) {
+            if (degraded.contains(id)) {
+                List<UUID> readers = Group.readersOf(id, members);
+                if (!readers.isEmpty() && !readers.contains(member)) {
+                    found.add(id);
+                }
+            } else if (surplus-- > 0) {
+                found.add(id);
+            }
+        }
+        return found;
+    }
+
+    /** Returns how many partitions a member owns beyond its fair share. */
+    public int surplusOf(UUID member) {
+        Set<Integer> degraded = degraded();
+        Map<UUID, Integer> counts = counts(id -> !degraded.contains(id));
+        Integer count = counts.get(member);
+        if (count == null) {
+            return 0;
+        }
+        List<UUID> largestFirst = new ArrayList<>(counts.keySet());
+        largestFirst.sort(Comparator.comparing(counts::get, Comparator.reverseOrder()));
+        int divided = partitions.size() - degraded.size();
+        int share = divided / members.size();
+        int remainder = divided % members.size();
+        int fair = share + (largestFirst.indexOf(member) < remainder ? 1 : 0);
+        return Math.max(0, count - fair);
+    }
+
+    /** Returns true if no member owns more than its fair share. */
+    public boolean isBalanced() {
+        Set<Integer> degraded = degraded();
+        Collection<Integer> counts = counts(id -> !degraded.contains(id)).values();
+        return counts.isEmpty() || Collections.max(counts) - Collections.min(counts) <= 1;
+    }
+
+    /** Counts the selected partitions of each member, in join order. */
+    private Map<UUID, Integer> counts(IntPredicate isCounted) {
+        Map<UUID, Integer> counts = new LinkedHashMap<>();
+        members.forEach(member -> counts.put(member.id(), 0));
+        for (int id = 0; id < partitions.size(); id++) {
+            UUID owner = partitions.get(id).owner();
+            if (owner != null && isCounted.test(id)) {
+                counts.computeIfPresent(owner, (_, count) -> count + 1);
+            }
+        }
+        return counts;
+    }
+
+    /** Adds a member with the group's filter, and assigns unowned partitions. */
+    public ConsumerGroup with(Member member, Filter wanted) {
+        List<Member> more = new ArrayList<>(members);
+        more.add(member);
+        return new ConsumerGroup(wanted, generation, more, partitions, lastTimeout, maxDeliveries)
+                .assignUnowned();
+    }
+
+    /** Puts a member in the place of another, whose partitions it takes over. */
+    public ConsumerGroup replaced(UUID predecessor, Member member, Filter wanted) {
+        List<Member> newMembers =
+                members.stream()
+                        .map(each -> each.id().equals(predecessor) ? member : each)
+                        .toList();
+        List<PartitionState> shares = new ArrayList<>(partitions);
+        shares.replaceAll(share ->
+                predecessor.equals(share.owner())
+                        ? new PartitionState(
+                                share.next(),
+                                member.id(),
+                                share.failures().withoutCaughtUp(share.next()))
+                        : share);
+        return new ConsumerGroup(
+                wanted, generation, newMembers, shares, lastTimeout, maxDeliveries);
+    }
+
+    /** Replaces the state of the member with the same id. */
+    public ConsumerGroup updated(Member member) {
+        return members.contains(member)
+                ? this
+                : with(
+                        members.stream()
+                                .map(each -> each.id().equals(member.id()) ? member : each)
+                                .toList(),
+                        partitions);
+    }
+
+    /** Removes a member that has timed out, and reassigns its partitions. */
+    public ConsumerGroup timedOut(UUID member, Timeout timeout) {
+        return new ConsumerGroup(filter, generation, members, partitions, timeout, maxDeliveries)
+                .without(each -> each.id().equals(member));
+    }
+
+    /** Removes the matching members, and reassigns their partitions. */
+    public ConsumerGroup without(Predicate<Member> isDeparted) {
+        List<Member> left = members.stream().filter(isDeparted.negate()).toList();
+        if (left.size() == members.size()) {
+            return this;
+        }
+        return with(left, partitions).assignUnowned();
+    }
+
+    /**
+     * Advances the checkpoints of the partitions that the member owns. Ignores other partitions,
+     * because a member whose node was unreachable may have an outdated assignment.
+     */
+    public ConsumerGroup moved(UUID member, Map<Integer, Long> positions) {
+        List<PartitionState> moved = new ArrayList<>(partitions);
+        positions.forEach((id, next) -> {
+            PartitionState known = moved.get(id);
+            if (member.equals(known.owner())) {
+                moved.set(
+                        id,
+                        known.movedTo(next)
+                                .changing(
+                                        State.REREADING,
+                                        stream -> stream.advancedTo(next, stream.version())));
+            }
+        });
+        return with(members, moved);
+    }
+
+    /** Applies a late acknowledgement, whoever owns the partition. Never shortens a later retry. */
+    public ConsumerGroup moved(Receipt receipt) {
+        PartitionState share = partitions.get(receipt.partitionId());
+        return receipt.skipsOnly(share.failed())
+                ? with(receipt.partitionId(), share.movedTo(receipt.next()))
+                : this;
+    }
+
+    /** Moves the cursors of failed streams. Call before moving the checkpoints. */
+    public ConsumerGroup advanced(List<StreamProgress> reports) {
+        List<PartitionState> shares = new ArrayList<>(partitions);
+        for (StreamProgress report : reports) {
+            PartitionState share = shares.get(report.partitionId());
+            shares.set(
+                    report.partitionId(),
+                    share.with(share.failed().advanced(report, share.next())));
+        }
+        return reports.isEmpty() ? this : withPartitions(shares);
+    }
+
+    /** Takes over the retries that an older node has left to a member on this node. */
+    public ConsumerGroup adoptedBy(UUID member) {
+        return withEach(share ->
+                member.equals(share.owner()) && !share.failed().in(State.REREADING).isEmpty()
+                        ? share.changing(State.REREADING, FailedStream::retried).restarted()
+                        : share);
+    }
+
+    /** Removes all members, and starts a new generation at the same checkpoints. */
+    public ConsumerGroup withFilter(Filter wanted) {
+        return new ConsumerGroup(
+                wanted, generation + 1, List.of(), partitions, lastTimeout, maxDeliveries);
+    }
+
+    /** Stores checkpoints and reassigns the member's partitions to the least loaded members. */
+    public ConsumerGroup handedOver(UUID member, Map<Integer, Long> positions) {
+        List<PartitionState> free = new ArrayList<>(moved(member, positions).partitions);
+        for (int id : positions.keySet()) {
+            if (member.equals(free.get(id).owner())) {
+                free.set(
+                        id, new PartitionState(free.get(id).next(), null, free.get(id).failures()));
+            }
+        }
+        return with(members, free).assignUnowned();
+    }
+
+    /** Forgets all progress and failures from the given sequences on, by partition id. */
+    public ConsumerGroup cutAt(Map<Integer, Long> ends) {
+        List<PartitionState> shares = new ArrayList<>(partitions);
+        ends.forEach((id, end) -> {
+            PartitionState share = shares.get(id);
+            FailedStreams left =
+                    share.failed()
+                            .changing(
+                                    share.failed().all(),
+                                    stream -> stream.sequence() < end ? stream : null);
+            if (share.next() > end || !left.isSameAs(share.failed())) {
+                shares.set(
+                        id,
+                        new PartitionState(
+                                Math.min(share.next(), end),
+                                share.owner(),
+                                PartitionFailures.of(share.failures().epoch(), left)));
+            }
+        });
+        return withPartitions(shares);
+    }
+
+    /** Resets all checkpoints, unparks all streams, and starts a new group generation. */
+    public ConsumerGroup setTo(long[] positions) {
+        List<PartitionState> set = new ArrayList<>(positions.length);
+        for (int id = 0; id < positions.length; id++) {
+            set.add(new PartitionState(positions[id], partitions.get(id).owner()));
+        }
+        return new ConsumerGroup(filter, generation + 1, members, set, lastTimeout, maxDeliveries);
+    }
+
+    public int failedCount() {
+        return partitions.stream().mapToInt(share -> share.failed().size()).sum();
+    }
+
+    public int count(State state) {
+        return partitions.stream().mapToInt(share -> share.failed().in(state).size()).sum();
+    }
+
+    /** Returns the parking state of the member's partitions in which an event has failed. */
+    public Stream<PartitionFailures> blamedOf(UUID member) {
+        return partitions.stream()
+                .filter(share -> member.equals(share.owner()) && share.failures().deliveries() > 0)
+                .map(PartitionState::failures);
+    }
+
+    public ConsumerGroup withMaxDeliveries(int max) {
+        return new ConsumerGroup(filter, generation, members, partitions, lastTimeout, max);
+    }
+
+    /**
+     * Marks a departing member's unacknowledged events as suspected poison events. A sole such
+     * event is charged a failed delivery, and is parked at the delivery limit.
+     */
+    public ConsumerGroup suspecting(
+            UUID member, Unacknowledged events, long nowMillis, long backoffMillis) {
+        if (maxDeliveries == 0) {
+            return this;
+        }
+        List<PartitionState> changed = new ArrayList<>(partitions);
+        Unacknowledged.Event only = events.only();
+        events.ends()
+                .forEach((id, end) -> {
+                    PartitionState share = changed.get(id);
+                    if (member.equals(share.owner()) && end > share.next()) {
+                        PartitionState suspected = share.with(share.failures().suspecting(end));
+                        changed.set(
+                                id,
+                                only == null
+                                        ? suspected
+                                        : blaming(suspected, only, nowMillis, backoffMillis));
+                    }
+                });
+        return with(members, changed);
+    }
+
+    private PartitionState blaming(
+            PartitionState share, Unacknowledged.Event event, long nowMillis, long backoffMillis) {
+        PartitionFailures failures = share.failures();
+        if (share.failed().find(event.stream()) != null) {
+            return share; // parking it again would lose the events in between
+        }
+
+        long delay =
+                RedeliveryBackoff.delayMillis(
+                        backoffMillis, failures.deliveriesWith(event), maxDeliveries);
+        return failures.deliveriesWith(event) >= maxDeliveries
+                ? share.with(failures.with(event, nowMillis)).movedTo(event.sequence() + 1)
+                : share.with(failures.blaming(event, nowMillis + delay));
+    }
+
+    /** Marks a departing member's retry as a suspect, or if it was the sole event, as failed. */
+    public ConsumerGroup suspecting(
+            RetriedEvent event, boolean isSole, long nowMillis, long backoffMillis) {
+        PartitionState share = partitions.get(event.partitionId());
+        FailedStream stream = share.failed().find(event.progress());
+        if (maxDeliveries == 0
+                || stream == null
+                || !stream.state().isDeliverable()
+                || stream.sequence() > event.sequence()) {
+            return this;
+        }
+        long delay =
+                RedeliveryBackoff.delayMillis(
+                        backoffMillis, stream.attempts().crashes() + 1, maxDeliveries);
+        FailedStream next =
+                isSole
+                        ? stream.advancedTo(event.sequence(), event.version())
+                                .crashed(maxDeliveries, nowMillis + delay)
+                        : stream.suspecting(event.sequence());
+        return with(event.partitionId(), share.with(share.failed().with(next)));
+    }
+
+    /** Returns the parked and delayed streams with an id, or all for null, by partition id. */
+    public Map<Integer, List<FailedStream>> waiting(
+            @Nullable String streamId, Predicate<FailedStream> isChosen) {
+        Map<Integer, List<FailedStream>> found = new HashMap<>();
+        for (PartitionState share : partitions) {
+            Stream<FailedStream> named =
+                    streamId == null
+                            ? share.failed().all().stream()
+                            : Stream.ofNullable(share.failed().find(streamId));
+            found.put(
+                    found.size(),
+                    named.filter(stream -> stream.state().isWaiting() && isChosen.test(stream))
+                            .toList());
+        }
+        return found;
+    }
+
+    /** Changes the chosen streams that still wait at the same event. */
+    public ConsumerGroup resuming(
+            Map<Integer, List<FailedStream>> chosen, UnaryOperator<FailedStream> change) {
+        List<PartitionState> shares = new ArrayList<>(partitions);
+        chosen.forEach((id, streams) -> {
+            FailedStreams failed = shares.get(id).failed();
+            for (FailedStream stream : streams) {
+                FailedStream known = failed.find(stream.id());
+                if (known != null
+                        && known.state().isWaiting()
+                        && known.sequence() == stream.sequence()) {
+                    failed = failed.with(change.apply(known));
+                }
+            }
+            shares.set(id, shares.get(id).with(failed));
+        });
+        return withPartitions(shares);
+    }
+
+    /** Assigns each unowned partition to the least loaded member that can read it. */
+    private ConsumerGroup assignUnowned() {
+        Set<Integer> degraded = degraded();
+        Map<UUID, Integer> healthyCounts = counts(id -> !degraded.contains(id));
+        Map<UUID, Integer> degradedCounts = counts(degraded::contains);
+        List<PartitionState> shared = new ArrayList<>(partitions);
+        for (int id = 0; id < shared.size(); id++) {
+            UUID owner = shared.get(id).owner();
+            if (owner == null || !healthyCounts.containsKey(owner)) {
+                Map<UUID, Integer> counts = degraded.contains(id) ? degradedCounts : healthyCounts;
+                List<UUID> readers =
+                        degraded.contains(id) ? Group.readersOf(id, members) : List.of();
+                UUID next =
+                        counts.entrySet().stream()
+                                .filter(each ->
+                                        readers.isEmpty() || readers.contains(each.getKey()))
+                                .min(Map.Entry.comparingByValue())
+                                .map(Map.Entry::getKey)
+                                .orElse(null);
+                shared.set(id, shared.get(id).ownedBy(next));
+                if (next != null) {
+                    counts.merge(next, 1, Integer::sum);
+                }
+            }
+        }
+        return with(members, shared);
+    }
+}

@@ -1,0 +1,113 @@
+package io.sierra.server.groups.internal;
+
+import io.sierra.server.groups.Unacknowledged.Event;
+import io.sierra.server.groups.internal.FailedStream.State;
+
+/**
+ * The parked streams and suspected poison events of a consumer group in one partition.
+ *
+ * <p>An acknowledgement covers many events, so when a member ends with several unacknowledged
+ * events, the cause is unknown. All of them become suspects, which the next member receives one at
+ * a time. A failed delivery counts against an event only if it was the member's only unacknowledged
+ * event.
+ *
+ * <p>The partition's checkpoint advances past a {@link FailedStream}, which has its own cursor.
+ *
+ * @param epoch the parking epoch, raised by each change that restarts the partition's reader.
+ *     Checkpoints of an earlier epoch are ignored, because they skipped different streams
+ * @param suspectsEnd events before this sequence are delivered one at a time; 0 for none
+ * @param blamed the sequence of the event to which {@code deliveries} refers
+ * @param deliveries the failed deliveries of that event; 0 if no event is blamed
+ * @see Epochs
+ */
+public record PartitionFailures(
+        long epoch, long suspectsEnd, long blamed, int deliveries, FailedStreams failed) {
+    /** The state of a partition that has never had a suspect or a parked stream. */
+    public static final PartitionFailures NONE =
+            new PartitionFailures(0, 0, 0, 0, FailedStreams.NONE);
+
+    /** Returns a state without suspects. */
+    public static PartitionFailures of(long epoch, FailedStreams failed) {
+        return new PartitionFailures(
+                epoch, /* suspectsEnd= */ 0, /* blamed= */ 0, /* deliveries= */ 0, failed);
+    }
+
+    /** Returns the time of the blamed event's next delivery. */
+    public long retryMillis() {
+        return Epochs.millisOf(epoch);
+    }
+
+    public PartitionFailures with(FailedStreams streams) {
+        return new PartitionFailures(epoch, suspectsEnd, blamed, deliveries, streams);
+    }
+
+    /** Returns the sequence before which all events are acknowledged, even in failed streams. */
+    public long firstOpen(long next) {
+        return failed.all().stream().mapToLong(FailedStream::sequence).reduce(next, Math::min);
+    }
+
+    /** Returns true if the blamed event was rejected, which unlike a crash leaves no suspects. */
+    public boolean blamesRejection() {
+        return suspectsEnd <= blamed;
+    }
+
+    /** Returns the event's number of failed deliveries after one more failure. */
+    public int deliveriesWith(Event event) {
+        return event.sequence() == blamed ? deliveries + 1 : 1;
+    }
+
+    /** Marks the events before sequence {@code end} as suspected poison events. */
+    public PartitionFailures suspecting(long end) {
+        return new PartitionFailures(
+                epoch + 1, Math.max(suspectsEnd, end), blamed, deliveries, failed);
+    }
+
+    /** Counts a failed delivery against an event; see {@link RedeliveryBackoff}. */
+    public PartitionFailures blaming(Event event, long retryAtMillis) {
+        return new PartitionFailures(
+                Epochs.recording(retryAtMillis, epoch),
+                suspectsEnd,
+                event.sequence(),
+                deliveriesWith(event),
+                failed);
+    }
+
+    /** Parks the blamed event and the rest of its stream. */
+    public PartitionFailures with(Event event, long nowMillis) {
+        var attempts =
+                new FailedStream.Attempts(
+                        /* rejections= */ 0,
+                        deliveriesWith(event),
+                        event.sequence() + 1,
+                        /* reason= */ null);
+        var parked =
+                new FailedStream(
+                        event.stream(),
+                        event.version(),
+                        event.sequence(),
+                        Epochs.first(nowMillis),
+                        State.PARKED,
+                        /* dueMillis= */ 0,
+                        attempts);
+        return new PartitionFailures(epoch, suspectsEnd, 0, 0, failed.with(parked));
+    }
+
+    /** Removes the streams that have caught up. Call only while no member reads the partition. */
+    public PartitionFailures withoutCaughtUp(long next) {
+        return with(
+                failed.changing(
+                        failed.in(State.RESUMING),
+                        stream -> stream.sequence() < next ? stream : null));
+    }
+
+    /** Clears the suspects before an acknowledged sequence. */
+    public PartitionFailures moved(long acknowledged) {
+        boolean isCleared = acknowledged > blamed;
+        return new PartitionFailures(
+                epoch,
+                acknowledged < suspectsEnd ? suspectsEnd : 0,
+                isCleared ? 0 : blamed,
+                isCleared ? 0 : deliveries,
+                failed);
+    }
+}

@@ -1,0 +1,75 @@
+package io.sierra.server.groups.internal;
+
+import io.sierra.server.groups.Unacknowledged;
+import io.sierra.server.groups.internal.FailedStream.State;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.UUID;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The assignment and checkpoint of one partition.
+ *
+ * @param next all events before this sequence are acknowledged, except those of parked streams
+ * @param owner the member that reads the partition; null if unassigned
+ */
+public record PartitionState(long next, @Nullable UUID owner, PartitionFailures failures) {
+    /** Creates the state of a partition without parked streams. */
+    public PartitionState(long next, @Nullable UUID owner) {
+        this(next, owner, PartitionFailures.NONE);
+    }
+
+    /** Returns the first sequence that may be unacknowledged, counting parked streams. */
+    public long firstOpen() {
+        return failures.firstOpen(next);
+    }
+
+    /** Returns true if an event still has to be delivered or acknowledged. */
+    public boolean isOpen(String stream, long sequence) {
+        FailedStream failed = failed().find(stream);
+        return sequence >= (failed == null ? next : failed.sequence());
+    }
+
+    public FailedStreams failed() {
+        return failures.failed();
+    }
+
+    public FailedStream.Attempts attemptsOf(Unacknowledged.Event event) {
+        FailedStream stream = failed().find(event.stream());
+        return stream != null && stream.sequence() == event.sequence()
+                ? stream.attempts()
+                : FailedStream.Attempts.NONE;
+    }
+
+    public PartitionState with(FailedStreams failed) {
+        return with(failures.with(failed));
+    }
+
+    /** Changes the failed streams of one state. */
+    public PartitionState changing(
+            State state, Function<FailedStream, @Nullable FailedStream> change) {
+        SortedSet<FailedStream> streams = failed().in(state);
+        return streams.isEmpty() ? this : with(failed().changing(streams, change));
+    }
+
+    /** Fences the previous owner, which may have passed a stream that the next owner resumes. */
+    PartitionState ownedBy(@Nullable UUID newOwner) {
+        PartitionState share = new PartitionState(next, newOwner, failures.withoutCaughtUp(next));
+        return failed().isEmpty() || Objects.equals(owner, newOwner) ? share : share.restarted();
+    }
+
+    /** Starts a parking epoch, which makes the owner read the partition from its checkpoint. */
+    public PartitionState restarted() {
+        return with(failures.suspecting(/* end= */ 0));
+    }
+
+    PartitionState with(PartitionFailures newAside) {
+        return new PartitionState(next, owner, newAside);
+    }
+
+    PartitionState movedTo(long acknowledged) {
+        long newNext = Math.max(next, acknowledged);
+        return new PartitionState(newNext, owner, failures.moved(acknowledged));
+    }
+}
