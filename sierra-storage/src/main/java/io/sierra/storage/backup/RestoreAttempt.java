@@ -23,6 +23,7 @@ import io.sierra.storage.backup.internal.restore.TombstoneReplayer;
 import io.sierra.storage.backup.internal.restore.TombstoneSpool;
 import io.sierra.storage.backup.internal.restore.UnfinishedStoreDevice;
 import io.sierra.storage.backup.internal.targets.BackupId;
+import io.sierra.storage.backup.internal.targets.DamagedTargetException;
 import io.sierra.storage.check.IncompletePartitionMarker;
 import io.sierra.storage.check.PendingCut;
 import io.sierra.storage.erase.SegmentEraser;
