@@ -29,6 +29,9 @@ class MySqlErrorsTest {
                     (v TEXT CHARSET latin1)      | v = ?                        | 😀   | a
                     (v ENUM('a'))                | ?                            | b    | a
                     (v JSON)                     | ?                            | {    | {}
+                    (v JSON)                     | JSON_EXTRACT('{}', ?)        | x    | $
+                    (v JSON, KEY ((CAST(v AS UNSIGNED ARRAY)))) | (SELECT JSON_ARRAYAGG(n) FROM JSON_TABLE(CONCAT('[', REPEAT('0,', ?), '0]'), '$[*]' COLUMNS (n FOR ORDINALITY)) j) | 9000 | 1
+                    (v DOUBLE)                   | ST_X(ST_SRID(POINT(1, 1), ?)) | 7   | 0
                     (v DATE)                     | STR_TO_DATE(?, '%Y%m%d')     | x    | 20200101
                     (v BLOB)                     | INET6_ATON(?)                | x    | ::1
                     (v INT)                      | REGEXP_LIKE('a', ?)          | (    | a

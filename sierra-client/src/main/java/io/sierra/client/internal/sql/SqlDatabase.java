@@ -39,13 +39,6 @@ public final class SqlDatabase {
     /** The SQLSTATE prefix for deadlocks and serialization failures. */
     private static final List<String> CONFLICT = List.of("40");
 
-    /**
-     * SQLSTATE prefixes of failures caused by the written data: warning, cardinality, invalid data,
-     * constraint, an error that the handler swallowed, view check, trigger.
-     */
-    private static final List<String> DATA_ERRORS =
-            List.of("01", "21", "22", "23", "25P02", "44", "45", "P0");
-
     /** MySQL's error code for a lock timeout, which has no specific SQLSTATE. */
     private static final int LOCK_WAIT_TIMEOUT = 1205;
 
@@ -420,7 +413,7 @@ public final class SqlDatabase {
         for (Throwable cause : CauseChain.of(failure)) {
             if (cause instanceof SQLException sql && sql.getSQLState() != null) {
                 return hasState(sql, TRANSIENT)
-                        || hasState(sql, MISSING)
+                        || (hasState(sql, MISSING) && !DataErrors.includes(sql))
                         || sql.getErrorCode() == LOCK_WAIT_TIMEOUT
                         || sql.getErrorCode() == RECORD_CHANGED;
             }
@@ -436,7 +429,7 @@ public final class SqlDatabase {
     public static boolean isAmbiguous(Throwable failure) {
         for (Throwable cause : CauseChain.of(failure)) {
             if (cause instanceof SQLException sql) {
-                return !hasState(sql, DATA_ERRORS) && !MySqlErrors.isDataError(sql);
+                return !DataErrors.includes(sql);
             }
         }
         return false;

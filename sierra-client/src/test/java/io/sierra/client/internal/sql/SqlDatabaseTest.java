@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SqlDatabaseTest {
     /** The level at which the current transaction has run its first query. */
@@ -89,6 +91,36 @@ class SqlDatabaseTest {
         assertThat(SqlDatabase.isAmbiguous(new SQLException("full", "HY000", 1114))).isTrue();
         assertThat(SqlDatabase.isAmbiguous(new SQLException("read-only", "HY000", 1290))).isTrue();
         assertThat(SqlDatabase.isAmbiguous(new SQLException("other", "XX000", 3819))).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "54000, 0, index row size 4016 exceeds btree version 4 maximum 2704, true",
+        "54001, 0, stack depth limit exceeded, true",
+        "20000, 0, case not found, true",
+        "42000, 1118, Row size too large, true",
+        "42000, 1172, Result consisted of more than one row, true",
+        "HY000, 3906, Exceeded max total length of values per record, true",
+        "54000, 0, database is not accepting commands to avoid wraparound data loss, false",
+        "54000, 0, Limit für Multixact-Mitglieder überschritten, false",
+        "54000, 0, too many notifications in the NOTIFY queue, false",
+        "54011, 0, target lists can have at most 1664 entries, false",
+        "42000, 1142, INSERT command denied, false",
+        "42000, 1064, You have an error in your SQL syntax, false"
+    })
+    void failure_countsAgainstAnEvent_onlyIfValuesCauseIt(
+            String state, int code, String message, boolean counts) {
+        Exception failure = new SQLException(message, state, code);
+        assertThat(!SqlDatabase.isTransient(failure) && !SqlDatabase.isAmbiguous(failure))
+                .isEqualTo(counts);
+    }
+
+    @Test
+    void valuesInTheMessageOfABatch_doNotAffectTheClassification() {
+        SQLException batch =
+                new SQLException("INSERT INTO t VALUES ('VACUUM') was aborted", "54000");
+        batch.setNextException(new SQLException("index row size exceeds maximum", "54000"));
+        assertThat(SqlDatabase.isAmbiguous(batch)).isFalse();
     }
 
     @Test
