@@ -7,6 +7,7 @@ import static io.sierra.protocol.internal.ProcessorKeys.REWOUND;
 import static io.sierra.protocol.internal.ProcessorKeys.SELECTIONS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.protocol.internal.ProcessorKeys;
 import io.sierra.server.groups.Group;
 import io.sierra.server.groups.GroupText;
 import io.sierra.server.groups.PositionStreams;
@@ -30,9 +31,7 @@ public sealed interface ExportedCheckpoint {
     /** Parses a checkpoint line; returns null if the line records the deletion of a group. */
     static @Nullable ExportedCheckpoint of(EventLine line) throws IOException {
         if (PositionStreams.isOfProcessor(line.stream())) {
-            Properties properties = new Properties();
-            properties.load(new StringReader(new String(line.payload(), UTF_8)));
-            return new ProcessorCheckpoint(properties);
+            return ProcessorCheckpoint.parse(line.payload());
         }
         return line.payload().length == 0
                 ? null
@@ -104,6 +103,31 @@ public sealed interface ExportedCheckpoint {
     record ProcessorCheckpoint(Properties properties) implements ExportedCheckpoint {
         private static final Pattern EXCEPTION =
                 Pattern.compile("[\\w.$]+(Exception|Error)(?=:|$)");
+
+        private static final String START = ProcessorKeys.NOTE + ProcessorKeys.START;
+
+        public static ProcessorCheckpoint parse(byte[] payload) throws IOException {
+            Properties properties = new Properties();
+            properties.load(new StringReader(new String(payload, UTF_8)));
+            return new ProcessorCheckpoint(properties);
+        }
+
+        /** Returns where the processor began in each partition; empty if at the first event. */
+        public long[] start() {
+            String note = properties.getProperty(START, "");
+            return note.isEmpty()
+                    ? new long[0]
+                    : Arrays.stream(note.split(",", -1)).mapToLong(Long::parseLong).toArray();
+        }
+
+        public ProcessorCheckpoint withStart(long[] start) {
+            Properties changed = new Properties();
+            changed.putAll(properties);
+            changed.setProperty(
+                    START,
+                    Arrays.stream(start).mapToObj(Long::toString).collect(Collectors.joining(",")));
+            return new ProcessorCheckpoint(changed);
+        }
 
         @Override
         public long next(int partition) {

@@ -10,6 +10,7 @@ import io.sierra.server.cli.transfer.internal.format.BadLineException;
 import io.sierra.server.cli.transfer.internal.format.ChunkedBuffer;
 import io.sierra.server.cli.transfer.internal.format.EventLine;
 import io.sierra.server.cli.transfer.internal.format.ExportedCheckpoint;
+import io.sierra.server.cli.transfer.internal.format.ExportedCheckpoint.ProcessorCheckpoint;
 import io.sierra.server.cli.transfer.internal.remote.ReconnectingClient;
 import io.sierra.server.cli.transfer.internal.remote.StreamRef;
 import io.sierra.server.groups.GroupText;
@@ -158,12 +159,12 @@ final class CheckpointImporter {
      */
     List<ImportBatch.Item> translate(
             Map<Integer, Long> storedEnds,
+            PositionMapping positions,
             @Nullable ResumePosition unfinished,
             ReconnectingClient link,
             Consumer<String> warn)
             throws IOException {
-        long[] start = new long[link.partitionCount()];
-        long[] end = start.clone();
+        long[] end = new long[link.partitionCount()];
         storedEnds.forEach((partition, next) -> end[partition] = next);
         List<ImportBatch.Item> translated = new ArrayList<>();
         for (ImportBatch.Item item : newest.values()) {
@@ -179,6 +180,16 @@ final class CheckpointImporter {
                                 + " already has checkpoints in this store, which are kept");
             } else if (isFinished || unfinished != null) {
                 boolean isAtEnd = isFinished || unfinished == ResumePosition.END;
+                long[] start = new long[end.length];
+                if (state instanceof ProcessorCheckpoint processor
+                        && processor.start().length > 0) {
+                    start =
+                            startInTarget(
+                                    positions.firstFrom(processor.start()),
+                                    importedStart(line, link),
+                                    end);
+                    state = processor.withStart(start);
+                }
                 byte[] payload =
                         state.at(
                                 isAtEnd ? end : start,
@@ -189,6 +200,36 @@ final class CheckpointImporter {
             }
         }
         return translated;
+    }
+
+    /**
+     * Places a processor's start before every imported event that followed the start in the source.
+     *
+     * @param firstEvents the first such event of this import, by partition
+     * @param earlierStart covers the events of earlier imports; may be empty
+     */
+    private static long[] startInTarget(
+            Map<Integer, Long> firstEvents, long[] earlierStart, long[] end) {
+        long[] start = earlierStart.length == end.length ? earlierStart.clone() : end.clone();
+        firstEvents.forEach(
+                (partition, first) -> start[partition] = Math.min(start[partition], first));
+        return start;
+    }
+
+    /** Returns the start that an earlier import has given a processor; empty if there is none. */
+    private static long[] importedStart(EventLine line, ReconnectingClient link)
+            throws IOException {
+        RespValue last = link.call(line.streamRef().command("ESVER"));
+        if (last instanceof RespValue.Null) {
+            return new long[0];
+        }
+        for (RespValue.Dictionary event :
+                line.streamRef().firstPage(last.asNumber(), last.asNumber(), link)) {
+            if (Arrays.equals(event.bytes("metadata"), BY_IMPORT)) {
+                return ProcessorCheckpoint.parse(event.bytes("payload")).start();
+            }
+        }
+        return new long[0];
     }
 
     /** Returns true if the target has a checkpoint written by the consumer, not by an import. */

@@ -76,8 +76,14 @@ final class ImportBatch {
                 throws IOException;
     }
 
+    /** Receives each line that the server has, with the position of its event there. */
+    interface PositionListener {
+        void onStored(EventLine line, int partition, long sequence);
+    }
+
     private final BiConsumer<Item, String> onRejected;
     private final ObjLongConsumer<EventLine> onStored;
+    private final PositionListener positions;
     private final Predicate<Item> wasReached;
     private final ImportOrderKeeper order;
     private final KnownVersions known;
@@ -96,16 +102,13 @@ final class ImportBatch {
     private long skipped;
     private String lastError = "";
 
-    /** By partition, the sequence after the last stored line. */
-    private final Map<Integer, Long> ends = new HashMap<>();
-
     /** Creates a batch that passes each permanently rejected event to {@code onRejected}. */
     ImportBatch(
             List<Item> items,
             ImportOrderKeeper order,
             KnownVersions known,
             BiConsumer<Item, String> onRejected) {
-        this(items, order, known, onRejected, (_, _) -> {}, _ -> false);
+        this(items, order, known, onRejected, (_, _) -> {}, (_, _, _) -> {}, _ -> false);
     }
 
     /**
@@ -120,7 +123,9 @@ final class ImportBatch {
             KnownVersions known,
             BiConsumer<Item, String> onRejected,
             ObjLongConsumer<EventLine> onStored,
+            PositionListener positions,
             Predicate<Item> wasReached) {
+        this.positions = positions;
         this.wasReached = wasReached;
         this.onStored = onStored;
         this.pending = items;
@@ -144,10 +149,6 @@ final class ImportBatch {
 
     long skipped() {
         return skipped;
-    }
-
-    Map<Integer, Long> ends() {
-        return ends;
     }
 
     boolean isDone() {
@@ -297,7 +298,7 @@ final class ImportBatch {
     private boolean count(Item item, RespValue.Dictionary event) throws IOException {
         long partition = event.number("partition_id");
         long sequence = event.number("partition_sequence");
-        ends.merge((int) partition, sequence + 1, Math::max);
+        positions.onStored(item.event(), (int) partition, sequence);
         Long before = Objects.requireNonNull(versionsBefore).get(item.event().streamRef());
         long version = event.number("stream_version");
         known.onStored(item.event(), (int) partition, sequence, version);

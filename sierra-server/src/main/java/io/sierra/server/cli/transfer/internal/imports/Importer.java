@@ -58,6 +58,7 @@ public final class Importer implements AutoCloseable {
     private final DeadlineImporter deadlines = new DeadlineImporter();
     private final ImportLineSelector selector;
     private final Map<Integer, Long> ends = new HashMap<>();
+    private final PositionMapping positions = new PositionMapping();
 
     /** Checks the versions of a pipe, which is not validated. */
     private @Nullable LineConflicts pipeVersions;
@@ -314,7 +315,7 @@ public final class Importer implements AutoCloseable {
     private void importCheckpoints() throws IOException {
         CheckpointImporter checkpoints = selector.checkpoints();
         List<ImportBatch.Item> translated =
-                checkpoints.translate(ends, options.unfinished(), link, log::warn);
+                checkpoints.translate(ends, positions, options.unfinished(), link, log::warn);
         if (!translated.isEmpty()) {
             sendAll(new ImportBatch(translated, order, knownVersions, this::onRejected));
             log.warn(
@@ -444,6 +445,7 @@ public final class Importer implements AutoCloseable {
                             versions.put(line, version);
                             onStored(line, version);
                         },
+                        this::recordPosition,
                         reimports::wasReached);
         try {
             sendAll(batch);
@@ -458,7 +460,6 @@ public final class Importer implements AutoCloseable {
                     "more lines may have been stored; repeat the import to complete it");
             alreadyStored += batch.alreadyStored();
             skipped += batch.skipped();
-            batch.ends().forEach((partition, end) -> ends.merge(partition, end, Math::max));
         }
     }
 
@@ -487,6 +488,13 @@ public final class Importer implements AutoCloseable {
         mapVersion(line, version);
     }
 
+    private void recordPosition(EventLine line, int partition, long sequence) {
+        ends.merge(partition, sequence + 1, Math::max);
+        if (!input.isRepeatable() || prescan.hasCheckpoints()) {
+            positions.add(line, partition, sequence);
+        }
+    }
+
     private void mapVersion(EventLine line, long version) {
         snapshots.onStored(line, version);
         if (isErasureTarget(line)) {
@@ -513,7 +521,8 @@ public final class Importer implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        try (deadlines) {
+        try (deadlines;
+                positions) {
             snapshots.close();
         }
     }

@@ -16,9 +16,11 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -163,6 +165,53 @@ final class CheckpointImporterTest {
                 .hasSize(PARTITIONS + 1)
                 .contains("position.%d=2".formatted(partition))
                 .contains(parked.formatted(partition, 1, order, "x.NoException"));
+    }
+
+    @Test
+    void processorStart_isTranslated_andAnUnfinishedProcessorResumesThere() throws IOException {
+        int partition = appendProcessorThatStartsAfterOneOrder();
+        exportAndResetServer();
+        append("other-{a}", "Unrelated", "");
+
+        CommandLineResult run = run("import", "--unfinished=START");
+
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        assertThat(states(PROCESSOR).getLast().lines())
+                .contains(startNote(partition, 2), "position.%d=2".formatted(partition));
+    }
+
+    @Test
+    void processorStart_staysWhenALaterImportAddsEvents() throws IOException {
+        int partition = appendProcessorThatStartsAfterOneOrder();
+        append(ORDER, "Shipped", "");
+        appendState(PROCESSOR, "ProcessorChanged", startNote(partition, 1));
+        exportAndResetServer();
+        append("other-{a}", "Unrelated", "");
+        List<String> lines = Files.readAllLines(file);
+
+        for (List<String> part : List.of(lines.subList(0, 3), lines.subList(3, 5))) {
+            Files.write(file, part);
+            CommandLineResult run = run("import", "--unfinished=END");
+            assertThat(run.exitCode()).as(run.err()).isZero();
+        }
+
+        assertThat(states(PROCESSOR))
+                .hasSize(2)
+                .allMatch(state -> state.contains(startNote(partition, 2)));
+    }
+
+    /** Returns the partition of the events. */
+    private int appendProcessorThatStartsAfterOneOrder() throws IOException {
+        int partition = (int) ask("EGET", append(ORDER, "Placed", "")).get("partition_id").number();
+        append(ORDER, "Paid", "");
+        appendState(PROCESSOR, "ProcessorChanged", startNote(partition, 1));
+        return partition;
+    }
+
+    private static String startNote(int partition, long sequence) {
+        List<String> start = new ArrayList<>(Collections.nCopies(PARTITIONS, "0"));
+        start.set(partition, Long.toString(sequence));
+        return "note.start=" + String.join(",", start);
     }
 
     @Test
