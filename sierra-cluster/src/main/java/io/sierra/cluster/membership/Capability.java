@@ -33,7 +33,9 @@ public enum Capability {
     @Internal
     FILTER_ROLLBACK(Protocol.WITH_REJECTIONS, "a lower FILTERVERSION"),
     @Internal
-    GROUP_CHANGES(Protocol.WITH_GROUP_CHANGES, "more than 100 failed streams in a consumer group");
+    GROUP_CHANGES(Protocol.WITH_GROUP_CHANGES, "more than 100 failed streams in a consumer group"),
+    @Internal
+    RELEASED_EVENTS(Protocol.WITH_RELEASED_EVENTS, "RELEASE");
 
     private final int protocol;
     private final String title;

@@ -24,6 +24,7 @@ import java.util.Set;
  *       8 a stored agreement on the version; ordinary streams with the prefix of deadlines
  *       9 rejected events, filter rollbacks and several prefixes in the state of consumer groups
  *      10 the state of a consumer group as a snapshot and changes; replication of accepted losses
+ *      11 released events in consumer groups
  * </pre>
  *
  * <p>A message or replicated record newer than version 1 must wait until {@link
@@ -103,8 +104,11 @@ public record Protocol(int newest, int oldest) {
     /** First version in which replicas store an accepted loss that another replica sends. */
     @Internal public static final int WITH_LOST_RUNS = 10;
 
+    /** First version that tells the released events of a consumer group from failed events. */
+    static final int WITH_RELEASED_EVENTS = 11;
+
     /** The range that this release supports. */
-    public static final Protocol OWN = new Protocol(10, 1);
+    public static final Protocol OWN = new Protocol(11, 1);
 
     /** Assumed for nodes that report no range, which predate version 2. */
     static final Protocol FIRST = new Protocol(1, 1);

@@ -121,10 +121,10 @@ final class MembershipTest {
     @Test
     void onHello_withoutCommonProtocolVersion_isRejected() {
         Membership membership = node(THREE, OF_THREE);
-        assertThat(membership.onHello(1, 1, with(Resize.NONE, new Protocol(12, 11))))
+        assertThat(membership.onHello(1, 1, with(Resize.NONE, new Protocol(13, 12))))
                 .isEqualTo(
                         "no common cluster protocol: the other node runs version 9.9 with"
-                                + " protocols 11 to 12, but this node supports protocols 1 to 10."
+                                + " protocols 12 to 13, but this node supports protocols 1 to 11."
                                 + " Upgrade the older node to an intermediate release first");
         assertThat(membership.isMember(1)).isFalse();
 

@@ -30,8 +30,8 @@ public record AsideStream(String id, long version, long sequence, long atMillis,
     static AsideStream of(FailedStream stream) {
         State state =
                 switch (stream.state()) {
-                    case DELAYED, PARKED, EXHAUSTED -> State.WAITING;
-                    case RETRYING, RESUMING -> State.DUE;
+                    case DELAYED, PARKED -> State.WAITING;
+                    case RETRYING, RESUMING, RELEASED -> State.DUE;
                     case REREADING -> State.RETURNING;
                 };
         return new AsideStream(

@@ -12,41 +12,75 @@ import java.util.Iterator;
 /**
  * The JSON codec for a failed stream. In a complete state, a stream is an object, with a note among
  * the {@code "rejections"} of the options. In {@link GroupRecords}, a stream is a row.
+ *
+ * <p>A row has only values that release 0.7.0 reads and preserves. A released stream is therefore a
+ * resuming stream with a negative due time, and the uncounted rejections are the high bits of the
+ * reason's revision.
  */
 @SuppressWarnings("deprecation") // the objects are those of the released view
 final class FailedStreamCodec {
     private static final long NO_REASON = -1;
 
+    /** The reason's sequence in a row that has uncounted rejections, but no reason. */
+    private static final long NO_REASON_IN_ROW = Long.MAX_VALUE;
+
+    /** The state in which earlier releases park a stream at the delivery limit. */
+    private static final String EXHAUSTED = "EXHAUSTED";
+
+    private static final int REVISION_BITS = 8;
+    private static final int MAX_REVISION = (1 << REVISION_BITS) - 1;
+
+    /** The most uncounted rejections that a row holds. */
+    static final int MAX_UNCOUNTED = Integer.MAX_VALUE >> REVISION_BITS;
+
     private FailedStreamCodec() {}
 
     static void writeRow(FailedStream stream, ArrayNode row) {
-        Attempts attempts = stream.attempts();
-        row.add(stream.version())
-                .add(stream.sequence())
-                .add(stream.epoch())
-                .add(stream.state().name())
-                .add(stream.dueMillis());
+        row.add(stream.version()).add(stream.sequence()).add(stream.epoch());
+        if (stream.state() == State.RELEASED) {
+            row.add(State.RESUMING.name()).add(~stream.dueMillis());
+        } else {
+            row.add(stream.state().name()).add(stream.dueMillis());
+        }
+        writeAttempts(stream.attempts(), row);
+    }
+
+    private static void writeAttempts(Attempts attempts, ArrayNode row) {
         row.add(attempts.rejections()).add(attempts.crashes()).add(attempts.suspectsEnd());
-        if (attempts.reason() != null) {
-            row.add(attempts.reason().sequence()).add(attempts.reason().revision());
+        Reason reason = attempts.reason();
+        int highBits = attempts.uncounted() << REVISION_BITS;
+        if (reason != null) {
+            row.add(reason.sequence()).add(highBits | Math.min(reason.revision(), MAX_REVISION));
+        } else if (highBits != 0) {
+            row.add(NO_REASON_IN_ROW).add(highBits);
         }
     }
 
     static FailedStream readRow(String id, Iterator<JsonNode> row) {
-        return new FailedStream(
-                id,
-                row.next().asLong(),
-                row.next().asLong(),
-                row.next().asLong(),
-                State.valueOf(row.next().asText()),
-                row.next().asLong(),
-                new Attempts(
-                        row.next().asInt(),
-                        row.next().asInt(),
-                        row.next().asLong(),
-                        row.hasNext()
-                                ? new Reason(row.next().asLong(), row.next().asInt())
-                                : null));
+        long version = row.next().asLong();
+        long sequence = row.next().asLong();
+        long epoch = row.next().asLong();
+        String name = row.next().asText();
+        long dueMillis = row.next().asLong();
+        State state = name.equals(EXHAUSTED) ? State.PARKED : State.valueOf(name);
+        if (state == State.RESUMING && dueMillis < 0) {
+            state = State.RELEASED;
+            dueMillis = ~dueMillis;
+        }
+        return new FailedStream(id, version, sequence, epoch, state, dueMillis, readAttempts(row));
+    }
+
+    private static Attempts readAttempts(Iterator<JsonNode> row) {
+        int rejections = row.next().asInt();
+        int crashes = row.next().asInt();
+        long suspectsEnd = row.next().asLong();
+        long reasonSequence = row.hasNext() ? row.next().asLong() : NO_REASON_IN_ROW;
+        int packed = row.hasNext() ? row.next().asInt() : 0;
+        Reason reason =
+                reasonSequence == NO_REASON_IN_ROW
+                        ? null
+                        : new Reason(reasonSequence, packed & MAX_REVISION);
+        return new Attempts(rejections, packed >> REVISION_BITS, crashes, suspectsEnd, reason);
     }
 
     /** Writes the form of release 0.6.0, and also a row if that form is not exact. */
@@ -66,8 +100,7 @@ final class FailedStreamCodec {
                             stream.state().isParked() ? 0 : Math.max(1, stream.dueMillis()))
                     .put(
                             "text_at",
-                            attempts.reason() == null ? NO_REASON : attempts.reason().sequence())
-                    .put("exhausted", stream.state() == State.EXHAUSTED);
+                            attempts.reason() == null ? NO_REASON : attempts.reason().sequence());
         }
         if (!read(partitionId, out, notes).equals(stream)) {
             writeRow(stream, out.putArray("row"));
@@ -96,8 +129,6 @@ final class FailedStreamCodec {
         }
         if (state.isWaiting() && retryMillis != 0) {
             state = State.DELAYED;
-        } else if (note.path("exhausted").asBoolean()) {
-            state = State.EXHAUSTED;
         }
         long reason = note.path("text_at").asLong(NO_REASON);
         return new FailedStream(
@@ -109,6 +140,7 @@ final class FailedStreamCodec {
                 state == State.DELAYED ? retryMillis : 0,
                 new Attempts(
                         note.path("deliveries").asInt(),
+                        /* uncounted= */ 0,
                         /* crashes= */ 0,
                         /* suspectsEnd= */ 0,
                         reason == NO_REASON ? null : new Reason(reason, /* revision= */ 0)));

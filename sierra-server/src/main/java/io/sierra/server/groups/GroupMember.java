@@ -109,6 +109,12 @@ public interface GroupMember {
         return FilterOptions.NONE;
     }
 
+    /** Returns the delivery limit of the group if this member creates the group; 0 for none. */
+    @Internal
+    default int initialMaxDeliveries() {
+        return 0;
+    }
+
     /** Stops reading the given partitions, so that other members can take them over. */
     void giveUp(Set<Integer> partitionIds);
 

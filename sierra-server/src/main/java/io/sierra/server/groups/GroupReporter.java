@@ -27,8 +27,7 @@ import java.util.stream.Stream;
  */
 record GroupReporter(ConsumerGroup group, FailedEventReader events, Predicate<String> isVisible) {
     private static final int MAX_LISTED = 100;
-    private static final List<State> PARKED_FIRST =
-            List.of(State.PARKED, State.EXHAUSTED, State.DELAYED);
+    private static final List<State> PARKED_FIRST = List.of(State.PARKED, State.DELAYED);
 
     /**
      * Omits deleted events from the listed streams. Only the node of a member stores that change.
@@ -40,7 +39,7 @@ record GroupReporter(ConsumerGroup group, FailedEventReader events, Predicate<St
     }
 
     Counts counts() {
-        return new Counts(count(State.PARKED) + count(State.EXHAUSTED), count(State.DELAYED));
+        return new Counts(count(State.PARKED), count(State.DELAYED));
     }
 
     GroupReport report(GroupOptions options, boolean isFull, long nowMillis) {

@@ -198,6 +198,10 @@ public final class Groups implements AutoCloseable {
         if (member instanceof NamedMember named && !named.rejections().isEmpty()) {
             require(Capability.REJECTIONS, "REJECT");
         }
+        if (member.initialMaxDeliveries() > 0) {
+            require(Capability.SET_ASIDE, "MAXDELIVERIES");
+        }
+
         long bytes =
                 GroupMemory.memberBytes(member)
                         + (joined.containsKey(name) ? 0 : GroupMemory.groupBytes(partitions()));
@@ -387,6 +391,12 @@ public final class Groups implements AutoCloseable {
         });
         ConsumerGroup live = withLiveMembers(stream);
         return live != null && NamedMember.find(consumer, live) != null;
+    }
+
+    /** Throws unless every node supports releases. Call before a request has any effect. */
+    @Internal
+    public void requireReleases() throws GroupException, IOException {
+        require(Capability.RELEASED_EVENTS, "RELEASE");
     }
 
     private void require(Capability capability, String option) throws GroupException, IOException {

@@ -6,6 +6,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Timeout;
 import io.sierra.server.groups.GroupMember.Wait;
+import io.sierra.server.groups.RejectionApplier.Sender;
 import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FilterOptions;
@@ -267,7 +268,10 @@ final class LocalGroupCoordinator {
             ConsumerGroup group =
                     known == null
                             ? ConsumerGroup.startingAt(
-                                    start.positions(), member.filter(), stream.nextVersion())
+                                            start.positions(),
+                                            member.filter(),
+                                            stream.nextVersion())
+                                    .withMaxDeliveries(member.initialMaxDeliveries())
                             : known.without(this::isDeparted);
             return withJoinOf(
                     member,
@@ -328,7 +332,7 @@ final class LocalGroupCoordinator {
             ConsumerGroup acknowledged =
                     before.advanced(page.retries().stream().map(RetriedEvent::progress).toList())
                             .moved(member.id(), page.positions());
-            return withRejections(request.events(), before, acknowledged, /* restarts= */ false)
+            return withRejections(request.events(), before, acknowledged, Sender.OWNER)
                     .adoptedBy(member.id());
         });
         ConsumerGroup group = stream.group();
@@ -346,7 +350,7 @@ final class LocalGroupCoordinator {
             List<RejectedEvent> events,
             ConsumerGroup before,
             ConsumerGroup acknowledged,
-            boolean restarts) {
+            Sender sender) {
         return events.isEmpty()
                 ? acknowledged
                 : new RejectionApplier(
@@ -355,7 +359,7 @@ final class LocalGroupCoordinator {
                                 stream.options().backoffMillis(),
                                 memory.streamCapacity(stream),
                                 clock.millis())
-                        .apply(events, restarts);
+                        .apply(events, sender);
     }
 
     /** Keeps a member from parking, and thereby learning of, a stream that it may not read. */
@@ -397,12 +401,24 @@ final class LocalGroupCoordinator {
                     members.values()) { // a rejection restarts its partition's owner
                 next = rejected.isEmpty() ? next : withPositionsOf(local, next);
             }
-            next = withRejections(rejected, next, admission.with(ack, next), /* restarts= */ true);
+            Sender sender = group.has(ack.member()) ? Sender.REJOINING : Sender.DEPARTED;
+            next = withRejections(rejected, next, admission.with(ack, next), sender);
         }
         Member previous = GroupAdmission.namesakeOf(member, group);
+        // A poll with rejections reports on the last page that its consumer has seen. Any later
+        // page was lost with its reply, and has not failed.
+        boolean hasReported = ack != null && !rejected.isEmpty();
+        if (hasReported && previous != null && !liveness.isHere(previous)) {
+            next =
+                    next.fencing(
+                            previous.id(),
+                            rejected.stream()
+                                    .flatMap(each -> Stream.ofNullable(each.event()))
+                                    .toList());
+        }
         for (GroupMember local : members.values()) {
             if (previous != null && previous.id().equals(local.id())) {
-                next = withDepartureOf(local, next);
+                next = hasReported ? next : withDepartureOf(local, next);
             } else if (!admission.hasFilterOf(member, group)) {
                 next = withPositionsOf(local, next);
             }
@@ -498,7 +514,8 @@ final class LocalGroupCoordinator {
         ConsumerGroup next = group;
         timedOut.clear();
         for (GroupMember member : ended) {
-            next = withDepartureOf(member, next);
+            boolean isDismissed = isClosing && member instanceof NamedMember;
+            next = isDismissed ? withPositionsOf(member, next) : withDepartureOf(member, next);
         }
         next = next.without(this::isDeparted);
         for (GroupMember member : members.values()) {

@@ -68,7 +68,7 @@ final class ReasonWriter {
         ReasonWriter writer = new ReasonWriter(node, group, nowMillis);
         Map<Integer, List<RejectedEvent>> open =
                 events.stream()
-                        .filter(each -> each.event() != null)
+                        .filter(each -> each.event() != null && !each.request().isRelease())
                         .collect(Collectors.groupingBy(each -> each.request().partitionId()));
         for (int attempt = 1; !open.isEmpty(); attempt++) {
             open = writer.append(open, attempt);

@@ -133,7 +133,9 @@ record RejectedEvent(
         }
         Erasure trim = covering.getFirst();
         return new RejectedEvent(
-                new Rejection(id, sequence, request.reason(), /* delayMillis= */ 0),
+                request.isRelease()
+                        ? request
+                        : new Rejection(id, sequence, request.reason(), /* delayMillis= */ 0),
                 new Unacknowledged.Event(
                         id, sequence, trim.streamId().toString(), trim.lastVersion()));
     }

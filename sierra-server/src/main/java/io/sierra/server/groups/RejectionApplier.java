@@ -1,6 +1,7 @@
 package io.sierra.server.groups;
 
 import io.sierra.server.groups.internal.ConsumerGroup;
+import io.sierra.server.groups.internal.Epochs;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStream.Attempts;
 import io.sierra.server.groups.internal.FailedStream.Reason;
@@ -16,19 +17,36 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Combines an acknowledgement and its rejections into one state, so that no stored checkpoint
- * passes a rejected event whose stream is neither parked nor delayed.
+ * passes a rejected event whose stream has no cursor of its own.
  *
  * <p>A rejection takes effect only if its own acknowledgement passes the event. A repeated or
  * outdated request therefore counts no delivery. Use one instance for one change.
  */
 final class RejectionApplier {
-    /** So many failing streams indicate an outage, which must not leave streams to an operator. */
+    /**
+     * So many delayed streams indicate an outage, during which the delivery limit parks nothing.
+     */
     private static final int OUTAGE_STREAMS = 100;
+
+    /** How the rejecting member relates to the group. */
+    enum Sender {
+        /** Owns the partitions and stays, so the member keeps its other events in flight. */
+        OWNER,
+
+        /** Is replaced by the request, which restarts the readers of the partitions. */
+        REJOINING,
+
+        /** Like {@link #REJOINING}, but the group has already recorded the member's departure. */
+        DEPARTED
+    }
 
     private final ConsumerGroup before;
     private final List<PartitionState> shares;
     private final long backoffMillis;
     private final long nowMillis;
+
+    /** The events that have reached the delivery limit in this change. */
+    private final List<Unacknowledged.Event> exhausted = new ArrayList<>();
 
     /** The further streams that fit. Without room, a rejection holds back its whole partition. */
     private long room;
@@ -47,26 +65,44 @@ final class RejectionApplier {
         this.room = (long) capacity - before.failedCount();
     }
 
-    /**
-     * Returns the new state.
-     *
-     * @param restarts true to restart the readers of the partitions. False only if the rejecting
-     *     member owns the partitions and stays, because it then keeps its other in-flight events
-     */
-    ConsumerGroup apply(List<RejectedEvent> events, boolean restarts) {
+    /** Returns the new state. */
+    ConsumerGroup apply(List<RejectedEvent> events, Sender sender) {
         events.stream()
                 .sorted(Comparator.comparingLong(each -> each.request().sequence()))
-                .forEach(each -> shares.set(each.request().partitionId(), with(each, restarts)));
-        ConsumerGroup next = before.withPartitions(shares);
-        if (next.failedCount() - next.count(State.PARKED) < OUTAGE_STREAMS) {
-            return next;
+                .forEach(each -> shares.set(each.request().partitionId(), with(each, sender)));
+        if (!exhausted.isEmpty() && !isOutage()) {
+            exhausted.forEach(this::park);
         }
-        long retryMillis = nowMillis + RedeliveryBackoff.longestMillis(backoffMillis);
-        return next.withEach(share ->
-                share.changing(State.EXHAUSTED, stream -> stream.delayedUntil(retryMillis)));
+        return before.withPartitions(shares);
     }
 
-    private PartitionState with(RejectedEvent rejected, boolean restarts) {
+    /** Also counts the delayed streams whose delay an operator has just ended. */
+    private boolean isOutage() {
+        long delayed = 0;
+        for (PartitionState share : shares) {
+            delayed += share.failed().in(State.DELAYED).size();
+            delayed +=
+                    share.failed().in(State.RETRYING).stream()
+                            .limit(OUTAGE_STREAMS)
+                            .filter(stream -> stream.attempts().deliveries() > 0)
+                            .count();
+        }
+        return delayed >= OUTAGE_STREAMS;
+    }
+
+    private void park(Unacknowledged.Event event) {
+        PartitionState share = shares.get(event.partitionId());
+        FailedStream stream = share.failed().find(event.stream());
+        // Another rejection of the request may have voided the partition's changes.
+        FailedStream previous =
+                before.partitions().get(event.partitionId()).failed().find(event.stream());
+        if (stream != null && !stream.equals(previous)) {
+            shares.set(event.partitionId(), share.with(share.failed().with(stream.parked())));
+        }
+    }
+
+    private PartitionState with(RejectedEvent rejected, Sender sender) {
+        boolean restarts = sender != Sender.OWNER;
         int id = rejected.request().partitionId();
         PartitionState old = before.partitions().get(id);
         PartitionState share = shares.get(id);
@@ -92,68 +128,100 @@ final class RejectionApplier {
             }
             next = current.fenced(); // the member will also skip a retry that is in flight
         } else if (previous == null && room-- <= 0) {
-            return heldBack(share, event, old.failures().deliveriesWith(event));
+            return rejected.request().isRelease()
+                    ? rewound(share, event, old)
+                    : heldBack(share, event, old.failures().deliveriesWith(event));
+        } else if (rejected.request().isRelease()) {
+            next = released(event, old);
         } else {
-            next =
-                    failed(
-                            rejected,
-                            event,
-                            old,
-                            previous == null
-                                    ? nowMillis
-                                    : Math.max(nowMillis, previous.failedMillis() + 1));
+            next = failed(rejected, event, old, sender);
         }
         PartitionState changed = share.with(share.failed().with(next));
         return restarts ? changed.restarted() : changed;
     }
 
+    /** Releases an event for whose stream the group has no room. */
+    private static PartitionState rewound(
+            PartitionState share, Unacknowledged.Event event, PartitionState old) {
+        PartitionFailures failures = old.failures().moved(event.sequence()).with(share.failed());
+        return new PartitionState(event.sequence(), share.owner(), failures).restarted();
+    }
+
+    /** Pauses the partition at an event. The delivery limit ignores such a rejection. */
     private PartitionState heldBack(
             PartitionState share, Unacknowledged.Event event, int deliveries) {
-        PartitionFailures failures = share.failures();
         long delay =
                 RedeliveryBackoff.delayMillis(backoffMillis, deliveries, before.maxDeliveries());
-        long round = Math.max(failures.epoch() + 1, nowMillis + delay);
+        long epoch = Epochs.recording(nowMillis + delay, share.failures().epoch() + 1);
         return new PartitionState(
                 event.sequence(),
                 share.owner(),
                 new PartitionFailures(
-                        round,
-                        failures.suspectsEnd(),
-                        event.sequence(),
-                        deliveries,
-                        failures.failed()));
+                        epoch, /* suspectsEnd= */ 0, event.sequence(), deliveries, share.failed()));
     }
 
-    private FailedStream failed(
-            RejectedEvent rejected,
-            Unacknowledged.Event event,
-            PartitionState old,
-            long failedMillis) {
-        int limit = before.maxDeliveries();
-        Attempts earlier = old.attemptsOf(event);
-        int deliveries = earlier.deliveries() + old.failures().deliveriesWith(event);
-        // An event that has held back its partition has not had the long delay for an outage.
-        boolean wasHeldBack =
-                old.failures().deliveriesWith(event) > 1 && old.failures().blamesRejection();
-        int failures = wasHeldBack && limit > 1 ? Math.min(deliveries, limit - 1) : deliveries;
-        long delay = rejected.request().delayMillis();
-        State state = delay == Rejection.PARK ? State.PARKED : State.DELAYED;
-        if (delay == Rejection.BACKOFF) {
-            state = limit > 0 && failures >= limit ? State.EXHAUSTED : State.DELAYED;
-            delay = RedeliveryBackoff.streamDelayMillis(backoffMillis, failures, limit);
+    /** Leaves an event as it was before its delivery, so a retry stays a retry. */
+    private FailedStream released(Unacknowledged.Event event, PartitionState old) {
+        FailedStream previous = old.failed().find(event.stream());
+        if (previous != null) {
+            return previous.advancedTo(event.sequence(), event.version()).fenced();
         }
         return new FailedStream(
                 event.stream(),
                 event.version(),
                 event.sequence(),
-                failedMillis,
+                Epochs.first(nowMillis),
+                State.RELEASED,
+                /* dueMillis= */ 0,
+                old.failures().attemptsOf(event));
+    }
+
+    private FailedStream failed(
+            RejectedEvent rejected, Unacknowledged.Event event, PartitionState old, Sender sender) {
+        FailedStream previous = old.failed().find(event.stream());
+        Attempts earlier =
+                previous == null ? old.failures().attemptsOf(event) : old.attemptsOf(event);
+        Attempts attempts = attemptsAfter(rejected, earlier, sender);
+        long delay = rejected.request().delayMillis();
+        State state = delay == Rejection.PARK ? State.PARKED : State.DELAYED;
+        if (delay == Rejection.BACKOFF) {
+            int limit = before.maxDeliveries();
+            delay = RedeliveryBackoff.streamDelayMillis(backoffMillis, attempts.failures(), limit);
+            if (limit > 0 && attempts.failures() >= limit) {
+                exhausted.add(event);
+            }
+        }
+        long epoch =
+                previous == null
+                        ? Epochs.first(nowMillis)
+                        : Epochs.recording(nowMillis, previous.epoch() + 1);
+        return new FailedStream(
+                event.stream(),
+                event.version(),
+                event.sequence(),
+                epoch,
                 state,
                 state.isParked() ? 0 : nowMillis + delay,
-                new Attempts(
-                        deliveries,
-                        /* crashes= */ 0,
-                        /* suspectsEnd= */ 0,
-                        reasonOf(rejected, earlier.reason())));
+                attempts);
+    }
+
+    /** Decides whether a rejection counts toward the delivery limit. */
+    private static Attempts attemptsAfter(RejectedEvent rejected, Attempts earlier, Sender sender) {
+        int failures = earlier.failures();
+        int uncounted = earlier.uncounted();
+        // For example, a handler has timed out, and then reports the failure of the same delivery.
+        boolean isRecorded = sender == Sender.DEPARTED && earlier.crashes() > 0;
+        if (!isRecorded && rejected.request().hasDelay()) {
+            uncounted = Math.min(uncounted + 1, FailedStreamCodec.MAX_UNCOUNTED);
+        } else if (!isRecorded) {
+            failures++;
+        }
+        return new Attempts(
+                failures + uncounted,
+                uncounted,
+                /* crashes= */ 0,
+                /* suspectsEnd= */ 0,
+                reasonOf(rejected, earlier.reason()));
     }
 
     private static @Nullable Reason reasonOf(RejectedEvent rejected, @Nullable Reason earlier) {

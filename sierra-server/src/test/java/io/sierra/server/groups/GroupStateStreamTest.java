@@ -74,6 +74,7 @@ final class GroupStateStreamTest {
                             random.nextInt(3),
                             random.nextInt(2),
                             random.nextInt(2),
+                            random.nextInt(2),
                             random.nextBoolean()
                                     ? null
                                     : new FailedStream.Reason(i, random.nextInt(2)));

@@ -526,6 +526,7 @@ final class LocalGroupCoordinatorTest {
             return known.withPartitions(shares);
         });
         joinRelease(1);
+        change(known -> known.resuming(known.waiting("s", _ -> true), FailedStream::retried));
         change(known ->
                 known.advanced(List.of(new StreamProgress(0, "s", 1, 3, 1, /* rejoins= */ true))));
 

@@ -53,6 +53,7 @@ final class FeedArguments {
     private @Nullable GroupToken ack;
     private final List<Rejection> rejections = new ArrayList<>();
     private boolean leaves;
+    private @Nullable Integer maxDeliveries;
     private boolean hasErasures;
     private long filterVersion;
 
@@ -98,6 +99,9 @@ final class FeedArguments {
             }
         }
         if (member == null) {
+            if (maxDeliveries != null) {
+                throw Words.invalidArgument("MAXDELIVERIES needs GROUP");
+            }
             if (hasAck || leaves) {
                 throw Words.invalidArgument(
                         "the options ACK and LEAVE need GROUP; without a group, use AFTER");
@@ -135,6 +139,9 @@ final class FeedArguments {
         } else if (words.takeKeyword("LEAVE")) {
             Words.requireFirst(!leaves, "LEAVE");
             leaves = true;
+        } else if (words.takeKeyword("MAXDELIVERIES")) {
+            Words.requireFirst(maxDeliveries == null, "MAXDELIVERIES");
+            maxDeliveries = GroupRequests.takeMaxDeliveries(words);
         } else if (words.takeKeyword("NAME")) {
             Words.requireFirst(name == null, "NAME");
             name = takeName(words, "name after NAME");
@@ -173,7 +180,7 @@ final class FeedArguments {
         } else if (!filter.takeStreamPrefix() && !filter.takeNames()) {
             throw words.unexpected(
                     "AFTER, NAME, GROUP, ACK, REJECT, LEAVE, FROM, STREAMPREFIX, NAMES, ERASURES,"
-                            + " FILTERVERSION, COUNT, BLOCK, FIELDS or FORMAT");
+                            + " FILTERVERSION, MAXDELIVERIES, COUNT, BLOCK, FIELDS or FORMAT");
         }
     }
 
@@ -247,6 +254,15 @@ final class FeedArguments {
 
     List<Rejection> rejections() {
         return rejections;
+    }
+
+    /** Returns the delivery limit of a new group; 0 for none. */
+    int maxDeliveries() {
+        return maxDeliveries == null ? 0 : maxDeliveries;
+    }
+
+    boolean releases() {
+        return rejections.stream().anyMatch(Rejection::isRelease);
     }
 
     boolean leaves() {

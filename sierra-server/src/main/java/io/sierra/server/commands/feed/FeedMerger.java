@@ -48,6 +48,9 @@ final class FeedMerger {
     /** The limit after the first transaction. */
     private PageLimit laterLimit;
 
+    /** The events that the page has before the merged events. */
+    private long precedingEvents;
+
     private int skippedEvents;
     private long skippedBytes;
 
@@ -98,6 +101,16 @@ final class FeedMerger {
         return new FeedPage(events, token, heads.isEmpty(), gaps.skipsExpired());
     }
 
+    /** Accounts for the events that begin the page. */
+    void startAfter(PageLimit used) {
+        precedingEvents = used.events();
+        bytes = used.bytes();
+    }
+
+    private long pageEvents() {
+        return precedingEvents + events.size();
+    }
+
     /** Leaves room for other events, unless that would split a transaction. */
     void reserve(long count) {
         if (count > 0) {
@@ -107,7 +120,7 @@ final class FeedMerger {
 
     /** After {@link #merge}, returns the room that the page has left. */
     PageLimit room() {
-        return new PageLimit(limit.events() - events.size(), limit.bytes() - bytes);
+        return new PageLimit(limit.events() - pageEvents(), limit.bytes() - bytes);
     }
 
     /** After {@link #merge}, returns the cursors that can prepare the next page, or null. */
@@ -153,6 +166,7 @@ final class FeedMerger {
     private boolean takeTransaction(PartitionCursor cursor) throws IOException {
         int countBefore = events.size();
         long bytesBefore = bytes;
+        boolean isFirst = pageEvents() == 0;
         EventHeader first = Objects.requireNonNull(cursor.peek()).header();
         PageGaps.Range found = null;
         boolean followsSkip = false;
@@ -160,7 +174,7 @@ final class FeedMerger {
         for (PartitionCursor.Step next = cursor.peek();
                 next != null && next.header().isInTransactionOf(first);
                 next = cursor.peek()) {
-            fits = tryAdd(cursor.partitionId(), next, countBefore == 0 ? limit : laterLimit);
+            fits = tryAdd(cursor.partitionId(), next, isFirst ? limit : laterLimit);
             if (!fits) {
                 break;
             }
@@ -168,7 +182,7 @@ final class FeedMerger {
             followsSkip |= next.followsSkip();
             cursor.advance();
         }
-        if (!fits && countBefore > 0) {
+        if (!fits && !isFirst) {
             events.subList(countBefore, events.size()).clear();
             bytes = bytesBefore;
         } else {
@@ -186,7 +200,7 @@ final class FeedMerger {
             return true;
         }
         bytes += event.sizeBytes();
-        if (!events.isEmpty() && (events.size() >= size.events() || bytes > size.bytes())) {
+        if (pageEvents() > 0 && (pageEvents() >= size.events() || bytes > size.bytes())) {
             return false;
         }
         events.add(

@@ -25,6 +25,7 @@ import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -82,10 +83,6 @@ final class GroupPoll extends FeedReply {
         PollingMember known =
                 registry.members().get(key) instanceof PollingMember member ? member : null;
         boolean rejects = !arguments.rejections().isEmpty();
-        RejectedPage page =
-                known != null && rejects
-                        ? known.reject(arguments.rejections(), arguments.ack())
-                        : null;
         PollingMember same =
                 known != null
                                 && known.filter().equals(arguments.groupFilter())
@@ -98,6 +95,13 @@ final class GroupPoll extends FeedReply {
         CompletableFuture<PollingMember> joined = new CompletableFuture<>();
         Thread.startVirtualThread(() -> {
             try {
+                if (arguments.releases()) {
+                    groups.requireReleases();
+                }
+                RejectedPage page =
+                        known != null && rejects
+                                ? known.reject(arguments.rejections(), arguments.ack())
+                                : null;
                 if (same != null
                         && page != null
                         && same.store(page)
@@ -145,8 +149,10 @@ final class GroupPoll extends FeedReply {
 
         PageLimit size =
                 readable.stream().anyMatch(assignment::hasSuspects) ? limit.withEvents(1) : limit;
-        FeedMerger merger = mergerOf(reader, assignment, size);
-        List<Integer> merged = assignment.takesNewEvents() ? readable : List.of();
+        ReleasedEvents released = readReleased(assignment, size, readable, cut);
+        FeedMerger merger = mergerOf(reader, assignment, size, released);
+        List<Integer> merged =
+                assignment.takesNewEvents() && released.allowsNewEvents() ? readable : List.of();
         FeedPage page;
         try {
             page = merge(merger, assignment, merged, cut);
@@ -154,11 +160,17 @@ final class GroupPoll extends FeedReply {
             problems.isolate(
                     e,
                     merged,
-                    id -> merge(mergerOf(reader, assignment, size), assignment, List.of(id), cut));
+                    id ->
+                            merge(
+                                    mergerOf(reader, assignment, size, released),
+                                    assignment,
+                                    List.of(id),
+                                    cut));
             return Outcome.UNFINISHED;
         }
         problems.onMerged(merged, assignment.partitionIds());
-        List<FeedPage.Entry> events = new ArrayList<>(page.events());
+        List<FeedPage.Entry> events = new ArrayList<>(released.inFeedOrder());
+        events.addAll(page.events());
         RetryReader.Batch retries =
                 addRetries(
                         assignment,
@@ -166,6 +178,11 @@ final class GroupPoll extends FeedReply {
                         merger.room(),
                         events,
                         id -> readable.contains(id) && page.token().next()[id] <= cut[id]);
+        if (arguments.releases()) {
+            // A slow member would otherwise release the retries of every page.
+            Collections.rotate(events, retries.events().size());
+        }
+        retries = released.with(retries, page.token().next());
         boolean areAllReadable = readable.size() == assignment.partitionIds().size();
 
         boolean isSingle = page.events().size() == 1;
@@ -213,11 +230,43 @@ final class GroupPoll extends FeedReply {
                 || problem instanceof Failure.PartitionFailed);
     }
 
-    private FeedMerger mergerOf(EventReader reader, MemberAssignment assignment, PageLimit size) {
+    private ReleasedEvents readReleased(
+            MemberAssignment assignment, PageLimit size, List<Integer> readable, long[] cut)
+            throws IOException {
+        ReleasedEvents released =
+                new ReleasedEvents(
+                        new FeedEventEncoder(arguments.fields(), version()), size.bytes());
+        RetryOffer offer = assignment.retries();
+        if (!offer.partitions().isEmpty() && !assignment.isRetryTurn()) {
+            long[] starts = assignment.start(cut.length).next();
+            RetryReader reader =
+                    Objects.requireNonNull(claim)
+                            .member()
+                            .retryReader(offer, unhandled(), released);
+            long maxEvents = Math.min(size.events(), Integer.MAX_VALUE);
+            released.onRead(
+                    reader.readReleased(
+                            maxEvents - offer.shareOf(maxEvents),
+                            id ->
+                                    readable.contains(id) && starts[id] <= cut[id]
+                                            ? starts[id]
+                                            : RetryReader.UNREADABLE));
+        }
+        return released;
+    }
+
+    private FeedMerger mergerOf(
+            EventReader reader,
+            MemberAssignment assignment,
+            PageLimit size,
+            ReleasedEvents released) {
+        EventFilter filter =
+                unhandled()
+                        .and(event ->
+                                assignment.shouldDeliver(event) || released.isContinuedBy(event));
         // Waiting for an unreachable partition would stall the member's other partitions.
-        FeedMerger merger =
-                newMerger(
-                        reader.withoutRetries(), unhandled().and(assignment::shouldDeliver), size);
+        FeedMerger merger = newMerger(reader.withoutRetries(), filter, size);
+        merger.startAfter(released.size());
         merger.reserve(assignment.retries().shareOf(size.events()));
         return merger;
     }

@@ -55,6 +55,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     private final PollerRegistry registry;
     private final Node node;
     private final Start from;
+    private final int initialMaxDeliveries;
     private final FilterOptions filterOptions;
     private final long maxPageEvents;
     private final ReadProblems readProblems = new ReadProblems(clock::nanoTime);
@@ -105,6 +106,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         this.registry = registry;
         this.node = groups.node();
         this.from = arguments.from();
+        this.initialMaxDeliveries = arguments.maxDeliveries();
         this.filterOptions = arguments.filterOptions();
         this.maxPageEvents = limit.bytes() / EventHeader.FIXED_BYTES;
         this.inherited = arguments.ack();
@@ -267,6 +269,11 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     @Override
     public String name() {
         return key.consumer();
+    }
+
+    @Override
+    public int initialMaxDeliveries() {
+        return initialMaxDeliveries;
     }
 
     @Override

@@ -13,8 +13,9 @@ import java.io.IOException;
 import java.util.UUID;
 
 /**
- * {@code EACK <subscription_id> <cursor> [REJECT <reason> [DELAY <ms> | PARK]]}: acknowledges all
- * events up to the cursor, or rejects the event at the cursor and acknowledges the earlier events.
+ * {@code EACK <subscription_id> <cursor> [REJECT <reason> [DELAY <ms> | PARK | RELEASE]]}:
+ * acknowledges all events up to the cursor, or rejects the event at the cursor and acknowledges the
+ * earlier events.
  */
 public final class AcknowledgeCommand implements ServerCommand {
     @Override

@@ -146,6 +146,9 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
      * at which the client must skip the events of that stream. Blocks.
      */
     long reject(long cursor, Rejection rejection) throws GroupException, IOException {
+        if (rejection.isRelease()) {
+            groups.requireReleases();
+        }
         RejectedPage page;
         try {
             page = tracker.reject(cursor, rejection);

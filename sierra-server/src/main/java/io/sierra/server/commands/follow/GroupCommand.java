@@ -21,10 +21,6 @@ import java.util.List;
  * <consumer> <ms>}: gives a polling member more time.
  */
 public final class GroupCommand implements ServerCommand {
-    /** A limit of 1 would park events whenever a member stops for an unrelated reason. */
-    private static final int MIN_DELIVERIES = 2;
-
-    private static final int MAX_DELIVERIES = 1000;
     private static final long MAX_MILLIS = 3_600_000;
 
     /** Runs off the event loop and returns the continuation that writes the reply. */
@@ -59,7 +55,7 @@ public final class GroupCommand implements ServerCommand {
                     client::hasRequestsUnderWay);
         }
         if (words.takeKeyword("MAXDELIVERIES")) {
-            int max = takeMaxDeliveries(words);
+            int max = GroupRequests.takeMaxDeliveries(words);
             long backoff =
                     words.takeKeyword("BACKOFF")
                             ? takeMillis(words, "BACKOFF")
@@ -122,16 +118,6 @@ public final class GroupCommand implements ServerCommand {
                             .formatted(option, MAX_MILLIS, Long.toUnsignedString(millis)));
         }
         return millis;
-    }
-
-    private static int takeMaxDeliveries(Words words) {
-        long max = words.takeNumber("number after MAXDELIVERIES");
-        if (max != 0 && (max < MIN_DELIVERIES || max > MAX_DELIVERIES)) {
-            throw Words.invalidArgument(
-                    "MAXDELIVERIES must be %d to %d, or 0 for no limit, but got %s"
-                            .formatted(MIN_DELIVERIES, MAX_DELIVERIES, Long.toUnsignedString(max)));
-        }
-        return (int) max;
     }
 
     private static void change(String name, GroupUpdate change, Client client) {

@@ -14,9 +14,11 @@ import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,12 +91,19 @@ final class RetrySender {
         if (offer.partitions().isEmpty()) {
             return false;
         }
+        IntToLongFunction ends = id -> Objects.requireNonNull(offer.partitions().get(id)).end();
+        RetryReader.Batch released =
+                member.retryReader(offer, wanted, (_, _) -> true).readReleased(batchEvents, ends);
+        tracker.onRetried(/* cursor= */ 0, List.of(), released.skipped());
+        released.events().stream()
+                .sorted(Comparator.comparingLong(RetriedEvent::sequence))
+                .forEach(unsent::add);
         RetryReader.Batch batch =
                 member.retryReader(offer, wanted, (_, _) -> true)
                         .read(
                                 hasBacklog ? Math.max(1, offer.shareOf(batchEvents)) : batchEvents,
                                 hasBacklog ? offer.probes() : offer.idleProbes(),
-                                id -> Objects.requireNonNull(offer.partitions().get(id)).end());
+                                ends);
         tracker.onRetried(/* cursor= */ 0, List.of(), batch.skipped());
         unsent.addAll(batch.events());
         return !unsent.isEmpty() || (!hasBacklog && !batch.skipped().isEmpty());

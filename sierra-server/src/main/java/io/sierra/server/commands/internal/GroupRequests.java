@@ -19,6 +19,11 @@ import java.util.concurrent.TimeUnit;
 public final class GroupRequests {
     private static final long MAX_DELAY_MILLIS = TimeUnit.DAYS.toMillis(1);
 
+    /** A limit of 1 would park events whenever a member stops for an unrelated reason. */
+    private static final int MIN_DELIVERIES = 2;
+
+    private static final int MAX_DELIVERIES = 1000;
+
     private GroupRequests() {}
 
     /** Consumes the name of a group. */
@@ -32,7 +37,18 @@ public final class GroupRequests {
         }
     }
 
-    /** Consumes {@code <reason> [DELAY <ms> | PARK]}. The result has no position yet. */
+    /** Consumes the number after MAXDELIVERIES. */
+    public static int takeMaxDeliveries(Words words) {
+        long max = words.takeNumber("number after MAXDELIVERIES");
+        if (max != 0 && (max < MIN_DELIVERIES || max > MAX_DELIVERIES)) {
+            throw Words.invalidArgument(
+                    "MAXDELIVERIES must be %d to %d, or 0 for no limit, but got %s"
+                            .formatted(MIN_DELIVERIES, MAX_DELIVERIES, Long.toUnsignedString(max)));
+        }
+        return (int) max;
+    }
+
+    /** Consumes {@code <reason> [DELAY <ms> | PARK | RELEASE]}. The result has no position yet. */
     public static Rejection takeRejection(Words words) {
         byte[] bytes = words.takeData();
         if (bytes == null) {
@@ -46,6 +62,8 @@ public final class GroupRequests {
         long delay = Rejection.BACKOFF;
         if (words.takeKeyword("PARK")) {
             delay = Rejection.PARK;
+        } else if (words.takeKeyword("RELEASE")) {
+            delay = Rejection.RELEASE;
         } else if (words.takeKeyword("DELAY")) {
             delay = words.takeNumber("milliseconds after DELAY");
             if (delay > MAX_DELAY_MILLIS) {
@@ -54,8 +72,8 @@ public final class GroupRequests {
                                 .formatted(MAX_DELAY_MILLIS, delay));
             }
         }
-        if (words.isKeyword("PARK") || words.isKeyword("DELAY")) {
-            throw Words.invalidArgument("a REJECT takes either one DELAY or PARK");
+        if (words.isKeyword("PARK") || words.isKeyword("DELAY") || words.isKeyword("RELEASE")) {
+            throw Words.invalidArgument("a REJECT takes either one DELAY or PARK or RELEASE");
         }
         return new Rejection(/* partitionId= */ 0, /* sequence= */ 0, reason, delay);
     }

@@ -339,7 +339,7 @@ public final class InFlightTracker {
                                             ? "is already acknowledged"
                                             : "has not been sent"));
         }
-        retries.onRejected(List.of(cursor), clock.nanoTime() - waitNanos);
+        retries.onRejected(Map.of(cursor, rejection), clock.nanoTime() - waitNanos);
         acknowledge(cursor - 1);
         long event = unacknowledged.peekLong();
         PartitionProgress partition = partitionOf(event);
@@ -384,7 +384,7 @@ public final class InFlightTracker {
         }
         Long2LongHashMap cursors = new Long2LongHashMap(NONE);
         unacknowledged.forEachLong(event -> cursors.put(event, acknowledgedEnd() + cursors.size()));
-        List<Long> rejected = new ArrayList<>();
+        Map<Long, Rejection> rejected = new HashMap<>();
         Map<Integer, Long> positions = new HashMap<>();
         boolean isRewound = false;
         for (Rejection each : rejections) {
@@ -392,9 +392,9 @@ public final class InFlightTracker {
             if (!cursors.containsKey(event)) {
                 throw new IllegalArgumentException(each.notInPage());
             }
-            rejected.add(cursors.get(event));
+            rejected.putIfAbsent(cursors.get(event), each);
             positions.put(each.partitionId(), partitionOf(event).next);
-            isRewound |= rejected.getLast() < partitionOf(event).firstCursor;
+            isRewound |= cursors.get(event) < partitionOf(event).firstCursor;
         }
         retries.onRejected(rejected, clock.nanoTime() - waitNanos);
         List<RetriedEvent> retried =

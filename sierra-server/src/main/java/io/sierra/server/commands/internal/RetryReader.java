@@ -129,6 +129,14 @@ public final class RetryReader {
         return new Batch(events, skipped, hasMore, isClosed && events.isEmpty(), skipsExpired);
     }
 
+    /** Reads a batch of released events instead, which the retry window does not limit. */
+    public Batch readReleased(long maxEvents, IntToLongFunction ends)
+            throws SharedThreads.InArchiveException {
+        unreadable.values().removeIf(millis -> millis <= offer.nowMillis());
+        read(State.RELEASED, maxEvents, ends);
+        return new Batch(events, skipped, hasMore, /* needsRoom= */ false, skipsExpired);
+    }
+
     private void read(State state, long limit, IntToLongFunction ends)
             throws SharedThreads.InArchiveException {
         Queue<Head> heads =
@@ -158,7 +166,7 @@ public final class RetryReader {
                                 id,
                                 head.stream,
                                 ends.applyAsLong(id),
-                                state == State.RESUMING ? limit : events.size() + 1L)
+                                state.isCatchingUp() ? limit : events.size() + 1L)
                         .run();
             }
             enqueue(heads, id, head.all, head.all.nextDue(head.stream, offer.nowMillis()));
@@ -213,7 +221,7 @@ public final class RetryReader {
                 skipsExpired |=
                         !hasFound
                                 && !hasStopped
-                                && stream.state() != State.RESUMING
+                                && !stream.state().isCatchingUp()
                                 && stream.sequence() < end;
             } catch (SharedThreads.InArchiveException e) {
                 throw e;
@@ -350,7 +358,7 @@ public final class RetryReader {
                                 sequence,
                                 event.streamVersion(),
                                 progress,
-                                stream.state() != State.RESUMING,
+                                !stream.state().isCatchingUp(),
                                 isSuspect));
             }
             return !hasStopped;

@@ -2,15 +2,14 @@ package io.sierra.server.commands.internal;
 
 import io.sierra.server.groups.internal.FailedStream.State;
 import io.sierra.server.groups.internal.FailedStreams;
+import io.sierra.server.groups.internal.Rejection;
 import io.sierra.server.groups.internal.RetriedEvent;
 import io.sierra.server.internal.ConsumerClock;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +24,7 @@ final class RetryTracker {
     /** The unacknowledged retries, by cursor. */
     private final Map<Long, RetriedEvent> sent = new LinkedHashMap<>();
 
-    private final Set<Long> rejectedCursors = new HashSet<>();
+    private final Map<Long, Rejection> rejections = new HashMap<>();
     private final RetryShare share;
     private final ConsumerClock clock;
     private boolean hadProbe;
@@ -62,21 +61,25 @@ final class RetryTracker {
 
     /** Returns true between a rejection and its reply, which tells the client what to skip. */
     private boolean isRejecting() {
-        return !rejectedCursors.isEmpty();
+        return !rejections.isEmpty();
     }
 
-    void onRejected(List<Long> cursors, long elapsedNanos) {
-        rejectedCursors.addAll(cursors);
-        share.onRejected(cursors.size(), elapsedNanos);
+    /** Records rejections by cursor. A release is neither a success nor a failure. */
+    void onRejected(Map<Long, Rejection> rejected, long elapsedNanos) {
+        rejections.putAll(rejected);
+        int failed = (int) rejected.values().stream().filter(each -> !each.isRelease()).count();
+        if (failed > 0) {
+            share.onRejected(failed, elapsedNanos);
+        }
     }
 
     /** Returns the retry at a cursor; null for any other event. */
     @Nullable RetriedEvent onAcknowledged(long cursor) {
-        boolean isRejected = isRejecting() && rejectedCursors.remove(cursor);
+        Rejection rejection = isRejecting() ? rejections.remove(cursor) : null;
         RetriedEvent event = sent.isEmpty() ? null : sent.remove(cursor);
         if (event != null) {
-            failures += isRejected ? 1 : 0;
-            successes += event.isProbe() && !isRejected ? 1 : 0;
+            failures += rejection != null && !rejection.isRelease() ? 1 : 0;
+            successes += event.isProbe() && rejection == null ? 1 : 0;
             if (sent.isEmpty()) {
                 share.onBatch(successes, failures, clock.nanoTime());
                 successes = 0;
@@ -104,7 +107,7 @@ final class RetryTracker {
                     streams.firstDue(State.DELAYED, now) != null
                             || streams.firstDue(State.RETRYING, now) != null;
             boolean resumes = streams.firstDue(State.RESUMING, now) != null;
-            if (probes || resumes) {
+            if (probes || resumes || streams.firstDue(State.RELEASED, now) != null) {
                 due.put(
                         partition.id,
                         new RetryOffer.Partition(

@@ -418,6 +418,23 @@ public record ConsumerGroup(
         return with(event.partitionId(), share.with(share.failed().with(next)));
     }
 
+    /** Voids a member's redeliveries of some events, which can then neither succeed nor fail. */
+    public ConsumerGroup fencing(UUID member, List<Unacknowledged.Event> events) {
+        List<PartitionState> changed = new ArrayList<>(partitions);
+        for (Unacknowledged.Event event : events) {
+            PartitionState partition = changed.get(event.partitionId());
+            FailedStream stream = partition.failed().find(event.stream());
+            if (member.equals(partition.owner())
+                    && stream != null
+                    && stream.state().isDeliverable()) {
+                changed.set(
+                        event.partitionId(),
+                        partition.with(partition.failed().with(stream.fenced())));
+            }
+        }
+        return withPartitions(changed);
+    }
+
     /** Returns the parked and delayed streams with an id, or all for null, by partition id. */
     public Map<Integer, List<FailedStream>> waiting(
             @Nullable String streamId, Predicate<FailedStream> isChosen) {

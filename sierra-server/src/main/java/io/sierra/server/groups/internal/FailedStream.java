@@ -4,9 +4,9 @@ import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream that a consumer group has parked or delayed after a failure. The partition's checkpoint
- * passes the stream's events, which are delivered from this cursor instead. Each rejection creates
- * a new instance; {@link State} lists all other transitions.
+ * A stream that a consumer group has parked or delayed after a failure, or that a member has
+ * released. The partition's checkpoint passes the stream's events, which are delivered from this
+ * cursor instead. Each rejection creates a new instance; {@link State} lists all other transitions.
  *
  * @param version the stream version at the cursor, or a lower version
  * @param sequence the partition sequence from which the stream's events are unacknowledged
@@ -30,18 +30,19 @@ public record FailedStream(
 
     private static final long FNV_PRIME = 0x100_0000_01b3L;
 
-    /** The states, whose names are stored. */
+    /** The states, whose names are stored, except that of {@link #RELEASED}. */
     public enum State {
         /** The failed event is retried at {@code dueMillis}. */
         DELAYED,
-        /** The stream waits for an operator, after {@code PARK} or repeated crashes. */
+        /** The stream waits for an operator, after {@code PARK} or at the delivery limit. */
         PARKED,
-        /** Rejections have reached the delivery limit. Parked, unless an outage follows. */
-        EXHAUSTED,
         /** The failed event is retried at once, for example after {@code EGROUP RETRY}. */
         RETRYING,
         /** The later events follow, until the cursor reaches the partition's checkpoint. */
         RESUMING,
+        /** Like {@link #RESUMING}, but without a failure. The events precede new events. */
+        RELEASED,
+
         /** A node before release 0.7.0 rereads the partition for this stream. */
         REREADING;
 
@@ -52,15 +53,14 @@ public record FailedStream(
                                 true; // the event has succeeded, is skipped, or no longer exists
                         case RETRYING ->
                                 isWaiting() || this == REREADING; // an operator, or a newer node
-                        case DELAYED ->
-                                isDeliverable() || this == EXHAUSTED; // a crash, or an outage
-                        case PARKED -> isDeliverable(); // a crash at the delivery limit
-                        case EXHAUSTED, REREADING -> false;
+                        case DELAYED -> isDeliverable(); // a crash
+                        case PARKED -> isDeliverable(); // the delivery limit
+                        case RELEASED, REREADING -> false;
                     };
         }
 
         public boolean isParked() {
-            return this == PARKED || this == EXHAUSTED;
+            return this == PARKED;
         }
 
         /** Returns true if an operator sees the stream, and can retry or skip its event. */
@@ -69,7 +69,12 @@ public record FailedStream(
         }
 
         public boolean isDeliverable() {
-            return this == DELAYED || this == RETRYING || this == RESUMING;
+            return this == DELAYED || this == RETRYING || isCatchingUp();
+        }
+
+        /** Returns true if the stream's events need not wait for the success of a retry. */
+        public boolean isCatchingUp() {
+            return this == RESUMING || this == RELEASED;
         }
     }
 
@@ -77,12 +82,29 @@ public record FailedStream(
      * The failed deliveries of the event at the cursor.
      *
      * @param rejections the failed deliveries up to the last rejection
+     * @param uncounted those of the {@code rejections} that the delivery limit ignores
      * @param crashes the later deliveries, each of which was a member's only unacknowledged event
      * @param suspectsEnd events before this sequence are delivered alone
      * @param reason null if no reason is stored
      */
-    public record Attempts(int rejections, int crashes, long suspectsEnd, @Nullable Reason reason) {
-        public static final Attempts NONE = new Attempts(0, 0, 0, null);
+    public record Attempts(
+            int rejections, int uncounted, int crashes, long suspectsEnd, @Nullable Reason reason) {
+        public static final Attempts NONE = withoutRejection(0, 0);
+
+        /** Returns the attempts of an event that no member has rejected. */
+        public static Attempts withoutRejection(int crashes, long suspectsEnd) {
+            return new Attempts(
+                    /* rejections= */ 0,
+                    /* uncounted= */ 0,
+                    crashes,
+                    suspectsEnd,
+                    /* reason= */ null);
+        }
+
+        /** Returns the deliveries that count toward the delivery limit and the backoff. */
+        public int failures() {
+            return deliveries() - uncounted;
+        }
 
         public int deliveries() {
             return rejections + crashes;
@@ -93,7 +115,7 @@ public record FailedStream(
         }
 
         private Attempts restartedAt(long sequence) {
-            return suspectsEnd > sequence ? new Attempts(0, 0, suspectsEnd, null) : NONE;
+            return suspectsEnd > sequence ? withoutRejection(/* crashes= */ 0, suspectsEnd) : NONE;
         }
     }
 
@@ -126,8 +148,8 @@ public record FailedStream(
         return advancedTo(sequence + 1, version + 1);
     }
 
-    public FailedStream delayedUntil(long millis) {
-        return to(State.DELAYED, millis, attempts);
+    public FailedStream parked() {
+        return to(State.PARKED, /* due= */ 0, attempts);
     }
 
     /** Moves the cursor forward. */
@@ -142,7 +164,10 @@ public record FailedStream(
                         dueMillis,
                         attempts);
         return newSequence > sequence
-                ? moved.to(State.RESUMING, /* due= */ 0, attempts.restartedAt(newSequence))
+                ? moved.to(
+                        state.isCatchingUp() ? state : State.RESUMING,
+                        /* due= */ 0,
+                        attempts.restartedAt(newSequence))
                 : moved;
     }
 
@@ -167,6 +192,7 @@ public record FailedStream(
     private Attempts attemptsWith(int crashes, long suspect) {
         return new Attempts(
                 attempts.rejections,
+                attempts.uncounted,
                 crashes,
                 Math.max(attempts.suspectsEnd, suspect + 1),
                 attempts.reason);

@@ -138,8 +138,8 @@ public final class FailedStreams {
      */
     public FailedStreams advanced(StreamProgress progress, long checkpoint) {
         FailedStream known = find(progress);
-        if (known == null) {
-            return this;
+        if (known == null || known.state().isParked()) {
+            return this; // even a late acknowledgement leaves a parked stream to the operator
         }
         FailedStream next = known.advancedTo(progress.next(), progress.version());
         boolean rejoins =

@@ -1,7 +1,9 @@
 package io.sierra.server.groups.internal;
 
 import io.sierra.server.groups.Unacknowledged.Event;
+import io.sierra.server.groups.internal.FailedStream.Attempts;
 import io.sierra.server.groups.internal.FailedStream.State;
+import java.util.List;
 
 /**
  * The parked streams and suspected poison events of a consumer group in one partition.
@@ -58,8 +60,23 @@ public record PartitionFailures(
 
     /** Marks the events before sequence {@code end} as suspected poison events. */
     public PartitionFailures suspecting(long end) {
-        return new PartitionFailures(
-                epoch + 1, Math.max(suspectsEnd, end), blamed, deliveries, failed);
+        // The rejections of an event that has held back its partition must not become crashes.
+        int kept = blamesRejection() && end > blamed ? 0 : deliveries;
+        return new PartitionFailures(epoch + 1, Math.max(suspectsEnd, end), blamed, kept, failed);
+    }
+
+    /** Returns the earlier attempts of an event whose stream has no cursor of its own. */
+    public Attempts attemptsOf(Event event) {
+        int earlier = event.sequence() == blamed ? deliveries : 0;
+        if (event.sequence() < suspectsEnd) {
+            return Attempts.withoutRejection(earlier, event.sequence() + 1);
+        }
+        return new Attempts(
+                earlier,
+                /* uncounted= */ earlier,
+                /* crashes= */ 0,
+                /* suspectsEnd= */ 0,
+                /* reason= */ null);
     }
 
     /** Counts a failed delivery against an event; see {@link RedeliveryBackoff}. */
@@ -74,12 +91,7 @@ public record PartitionFailures(
 
     /** Parks the blamed event and the rest of its stream. */
     public PartitionFailures with(Event event, long nowMillis) {
-        var attempts =
-                new FailedStream.Attempts(
-                        /* rejections= */ 0,
-                        deliveriesWith(event),
-                        event.sequence() + 1,
-                        /* reason= */ null);
+        var attempts = Attempts.withoutRejection(deliveriesWith(event), event.sequence() + 1);
         var parked =
                 new FailedStream(
                         event.stream(),
@@ -94,10 +106,13 @@ public record PartitionFailures(
 
     /** Removes the streams that have caught up. Call only while no member reads the partition. */
     public PartitionFailures withoutCaughtUp(long next) {
-        return with(
-                failed.changing(
-                        failed.in(State.RESUMING),
-                        stream -> stream.sequence() < next ? stream : null));
+        FailedStreams left = failed;
+        for (State state : List.of(State.RESUMING, State.RELEASED)) {
+            left =
+                    left.changing(
+                            left.in(state), stream -> stream.sequence() < next ? stream : null);
+        }
+        return with(left);
     }
 
     /** Clears the suspects before an acknowledged sequence. */

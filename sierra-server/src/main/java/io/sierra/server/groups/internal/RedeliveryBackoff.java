@@ -37,7 +37,7 @@ public final class RedeliveryBackoff {
                 : usual;
     }
 
-    public static long longestMillis(long firstMillis) {
+    private static long longestMillis(long firstMillis) {
         return firstMillis << MAX_DOUBLINGS;
     }
 

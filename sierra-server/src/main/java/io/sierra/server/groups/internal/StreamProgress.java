@@ -13,6 +13,12 @@ public record StreamProgress(
                 partitionId, stream.id(), stream.epoch(), next, version, /* rejoins= */ false);
     }
 
+    /** Also covers the stream's new events before a position. */
+    public StreamProgress extendedTo(long position) {
+        return new StreamProgress(
+                partitionId, stream, epoch, Math.max(next, position), version, rejoins);
+    }
+
     public StreamProgress rejoining() {
         return new StreamProgress(partitionId, stream, epoch, next, version, /* rejoins= */ true);
     }

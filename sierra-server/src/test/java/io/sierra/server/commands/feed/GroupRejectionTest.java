@@ -72,7 +72,7 @@ final class GroupRejectionTest {
         }
     }
 
-    private static Object[] reject(JsonNode event, Object... words) {
+    static Object[] reject(JsonNode event, Object... words) {
         return Stream.concat(
                         Stream.of(
                                 "REJECT",
@@ -133,13 +133,14 @@ final class GroupRejectionTest {
             assertThat(next(reject(event, "down", "DELAY", 0)).names()).containsExactly("x0");
         }
 
+        assertThat(next(reject(event, "bad")).names()).containsExactly("x0");
         String token = a.token;
         a.poll(client, reject(event, "bad"));
         a.token = token; // the reply was lost
         assertThat(a.poll(client, reject(event, "bad")).events()).isEmpty();
 
         RespReply parked = listed("set_aside").getFirst();
-        assertThat(parked.get("deliveries").number()).isEqualTo(3);
+        assertThat(parked.get("deliveries").number()).isEqualTo(4);
         assertThat(parked.map()).doesNotContainKey("next_attempt");
         client.run("EGROUP", "g", "SKIP", "x");
         assertThat(next().names()).containsExactly("x1");
@@ -212,9 +213,9 @@ final class GroupRejectionTest {
     }
 
     @Test
-    void outageOfManyStreams_needsNoOperator() throws IOException {
+    void outageOfManyStreams_parksAndUnparksNothing() throws IOException {
         client.run("EGROUP", "g", "MAXDELIVERIES", 2, "BACKOFF", 0);
-        Set<String> open = new HashSet<>(appendStreams(client, "early", 3));
+        appendStreams(client, "early", 3);
         AtomicReference<Page> last = new AtomicReference<>(next(rejectAll(next())));
         await(
                 "the delivery limit parks all three streams",
@@ -224,7 +225,7 @@ final class GroupRejectionTest {
                             && listed("set_aside").size() >= 3;
                 });
         Page page = Objects.requireNonNull(last.get());
-        open.addAll(appendStreams(client, "late", SetAside.MAX_STREAMS + 10));
+        Set<String> open = new HashSet<>(appendStreams(client, "late", SetAside.MAX_STREAMS + 10));
         for (int i = 0; i < 4; i++) {
             page = next(rejectAll(page));
             assertThat(listed("set_aside")).hasSizeLessThanOrEqualTo(SetAside.MAX_STREAMS);
@@ -237,6 +238,7 @@ final class GroupRejectionTest {
                     a.poll(client, "BLOCK", 200).streams().forEach(open::remove);
                     return open.isEmpty();
                 });
+        assertThat(group(client).get("parked_streams").number()).isEqualTo(3);
     }
 
     private static Object[] rejectAll(Page page) {
@@ -468,7 +470,7 @@ final class GroupRejectionTest {
         assertThat(listed("set_aside")).isEmpty();
     }
 
-    private static List<String> pushed(FeedClient member, int count) throws IOException {
+    static List<String> pushed(FeedClient member, int count) throws IOException {
         List<String> names = new ArrayList<>();
         while (names.size() < count) {
             List<RespReply> push = member.receive().elements();
