@@ -184,13 +184,12 @@ final class CheckpointImporterTest {
     void processorStart_staysWhenALaterImportAddsEvents() throws IOException {
         int partition = appendProcessorThatStartsAfterOneOrder();
         append(ORDER, "Shipped", "");
-        appendState(PROCESSOR, "ProcessorChanged", startNote(partition, 1));
         exportAndResetServer();
         append("other-{a}", "Unrelated", "");
         List<String> lines = Files.readAllLines(file);
 
-        for (List<String> part : List.of(lines.subList(0, 3), lines.subList(3, 5))) {
-            Files.write(file, part);
+        for (String omitted : List.of(".*Shipped.*", ".*(Placed|Paid).*")) {
+            Files.write(file, lines.stream().filter(line -> !line.matches(omitted)).toList());
             CommandLineResult run = run("import", "--unfinished=END");
             assertThat(run.exitCode()).as(run.err()).isZero();
         }
