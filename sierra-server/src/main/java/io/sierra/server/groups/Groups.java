@@ -69,6 +69,7 @@ public final class Groups implements AutoCloseable {
 
     private static final int MAX_LISTED = 1000;
     private static final long FLUSH_TIMEOUT_MILLIS = 200;
+    private static final long DEPARTURE_TIMEOUT_MILLIS = 2_000;
 
     private final Node node;
     private final ConsumerClock clock;
@@ -284,6 +285,26 @@ public final class Groups implements AutoCloseable {
         }
     }
 
+    /**
+     * Returns a future that completes when a group has tried to store the departures so far, or
+     * after a timeout. Never blocks.
+     */
+    @Internal
+    public CompletableFuture<Void> storeDepartures(String name) {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        LocalGroupCoordinator found =
+                joined.computeIfPresent(
+                        name,
+                        (_, group) -> {
+                            var _ = group.reconcileSoon().thenRun(() -> done.complete(null));
+                            return group;
+                        });
+        if (found == null) {
+            done.complete(null);
+        }
+        return done.completeOnTimeout(null, DEPARTURE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
     /** Makes a group update its assignments now instead of at its next poll. Never blocks. */
     public void lookSoon(String name) {
         LocalGroupCoordinator group = joined.get(name);
@@ -470,7 +491,9 @@ public final class Groups implements AutoCloseable {
                 GroupOptions options = stream.options();
                 stream.setOptions(options.with(options.history().skipping(chosen)));
             }
-            return group.resuming(chosen, skips ? FailedStream::skipped : FailedStream::retried);
+            long nowMillis = clock.millis();
+            return group.resuming(
+                    chosen, skips ? FailedStream::skipped : each -> each.retriedAt(nowMillis));
         });
         lookSoon(name);
         return count[0];

@@ -23,11 +23,13 @@ import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,13 +48,19 @@ final class ReasonWriter {
     /** Further reasons for one event are stored only each time that its deliveries have doubled. */
     private static final int MAX_REVISIONS = 8;
 
+    /** Reading one record takes time in proportion to the size of the record's transaction. */
+    private static final int MAX_TRANSACTION_RECORDS = 16;
+
+    /** Keeps a large page from overflowing the queues of the writers. */
+    private static final int MAX_CONCURRENT_APPENDS = 128;
+
     private final Node node;
     private final @Nullable ConsumerGroup group;
     private final EventReader reader;
     private final long nowMillis;
     private final Map<RejectedEvent, RejectedEvent> stored = new HashMap<>();
 
-    /** One partition's new records, in the order of their events. */
+    /** One transaction's new records, in the order of their events. */
     private record Batch(int partitionId, List<RejectedEvent> events, Command.AppendMany append) {}
 
     private ReasonWriter(Node node, @Nullable ConsumerGroup group, long nowMillis) {
@@ -85,14 +93,15 @@ final class ReasonWriter {
                 if (attempt > 1) {
                     GroupStateStream.awaitLatest(node, id);
                 }
-                prepare(id, events).ifPresent(batches::add);
+                for (List<RejectedEvent> part : split(events, MAX_TRANSACTION_RECORDS)) {
+                    prepare(id, part).ifPresent(batches::add);
+                }
             } catch (GroupException | IOException e) {
                 logFailure(id, e);
             }
         });
         Map<Integer, List<RejectedEvent>> open = new HashMap<>();
-        var results =
-                BlockingAppend.allTo(node, batches.stream().map(Batch::append).toList()).iterator();
+        Iterator<AppendResult> results = submit(batches).iterator();
         for (Batch batch : batches) {
             switch (results.next()) {
                 case AppendResult.Appended appended -> {
@@ -103,12 +112,25 @@ final class ReasonWriter {
                 }
                 case AppendResult.Refused(Failure.WrongExpectedVersion _)
                         when attempt < MAX_ATTEMPTS ->
-                        open.put(batch.partitionId, batch.events);
+                        open.computeIfAbsent(batch.partitionId, _ -> new ArrayList<>())
+                                .addAll(batch.events);
                 case AppendResult.Refused(Failure failure) ->
                         logFailure(batch.partitionId, new GroupException(failure));
             }
         }
         return open;
+    }
+
+    private List<AppendResult> submit(List<Batch> batches) {
+        List<AppendResult> results = new ArrayList<>();
+        for (List<Batch> part : split(batches, MAX_CONCURRENT_APPENDS)) {
+            results.addAll(BlockingAppend.allTo(node, part.stream().map(Batch::append).toList()));
+        }
+        return results;
+    }
+
+    private static <T> List<List<T>> split(List<T> items, int maxSize) {
+        return items.stream().gather(Gatherers.windowFixed(maxSize)).toList();
     }
 
     /** The append fails after any new tombstone, so no reason follows its event's erasure. */

@@ -50,6 +50,9 @@ final class GroupPoll extends FeedReply {
     /** Null until the first attempt. */
     private @Nullable Claim claim;
 
+    /** Null until a poll with LEAVE has ended the membership. */
+    private @Nullable CompletableFuture<Void> departure;
+
     GroupPoll(FeedArguments arguments, Client client) {
         super(arguments, client);
         this.key = Objects.requireNonNull(arguments.member());
@@ -123,8 +126,16 @@ final class GroupPoll extends FeedReply {
         return new Claim(poller, joined);
     }
 
+    /** Waits for the checkpoints, because the consumer may at once join again on another node. */
     private Outcome leave(Claim current, EventReader reader) throws IOException {
-        current.member().resign();
+        if (departure == null) {
+            current.member().resign();
+            departure = groups.storeDepartures(key.group());
+            var _ = departure.thenRun(current.poller().resume());
+        }
+        if (!departure.isDone()) {
+            return Outcome.WAITING;
+        }
         FeedToken none = FeedToken.atStart(/* filterHash= */ 0, /* partitionCount= */ 0);
         FeedPage empty =
                 new FeedPage(List.of(), none, /* isCaughtUp= */ false, /* skipsExpired= */ false);
@@ -312,13 +323,13 @@ final class GroupPoll extends FeedReply {
                                             encoded,
                                             /* isRetry= */ true));
                 };
-        boolean isIdle = events.isEmpty() && page.isCaughtUp() && !assignment.isRetryTurn();
+
         return Objects.requireNonNull(claim)
                 .member()
                 .retryReader(offer, unhandled(), sink)
                 .read(
                         Math.clamp(room.events(), 1, Integer.MAX_VALUE),
-                        isIdle ? offer.idleProbes() : offer.probes(),
+                        assignment.loadOf(page, events.size() > page.events().size()),
                         id ->
                                 isReadable.test(id)
                                         ? page.token().next()[id]

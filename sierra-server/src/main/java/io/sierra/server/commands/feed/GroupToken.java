@@ -33,7 +33,7 @@ import java.util.zip.CRC32C;
  * u128  member id
  * u64   group generation
  * u64   cursor
- * u16 0, u64 ~incarnation, u31 retry share, u1 retry turn
+ * u16 0, u64 ~incarnation, u31 retry window, u1 retry turn
  * for each partition of the member:
  *   u16 id, u64 ~parking digest, u32 event hash; absent if digest and hash are 0
  *   u16 id, u64 next sequence, u32 parking epoch
@@ -69,8 +69,10 @@ record GroupToken(
     /** A position, the low bits of its parking epoch, and what a late acknowledgement needs. */
     record Checkpoint(int partitionId, long next, int round, long parking, int hash) {}
 
-    /** How a successor continues the retries if the page succeeds; a share of 0 if none are due. */
-    record Pace(int share, boolean isRetryTurn) {}
+    /**
+     * How a successor continues the retries if the page succeeds; a window of 0 if none are due.
+     */
+    record Pace(int window, boolean isRetryTurn) {}
 
     /** The progress of the failed stream that has a {@linkplain FailedStream#ticketOf ticket}. */
     record StreamCursor(int partitionId, long ticket, long next, long version) {
@@ -168,7 +170,7 @@ record GroupToken(
         out.putLong(generation).putLong(cursor);
         out.putChar((char) 0)
                 .putLong(~incarnation)
-                .putInt(pace.share() << 1 | (pace.isRetryTurn() ? 1 : 0));
+                .putInt(pace.window() << 1 | (pace.isRetryTurn() ? 1 : 0));
         for (Checkpoint each : checkpoints) {
             if (each.parking() != 0 || each.hash() != EventHash.UNKNOWN) {
                 out.putChar((char) each.partitionId()).putLong(~each.parking()).putInt(each.hash());

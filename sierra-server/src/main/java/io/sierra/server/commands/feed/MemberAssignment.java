@@ -5,6 +5,7 @@ import io.sierra.server.commands.internal.InFlightTracker.Snapshot;
 import io.sierra.server.commands.internal.RedeliveryFilter;
 import io.sierra.server.commands.internal.RetryOffer;
 import io.sierra.server.commands.internal.RetryReader;
+import io.sierra.server.commands.internal.RetryWindow;
 import io.sierra.server.groups.internal.RetriedEvent;
 import io.sierra.storage.read.EventView;
 import java.util.ArrayList;
@@ -65,7 +66,17 @@ record MemberAssignment(
         return Objects.requireNonNull(state.reading().get(partitionId));
     }
 
-    /** Returns the token that acknowledges a page. */
+    RetryOffer.Load loadOf(FeedPage newEvents, boolean hasReleasedEvents) {
+        if (isRetryTurn || hasReleasedEvents || !newEvents.isCaughtUp()) {
+            return RetryOffer.Load.BACKLOG;
+        }
+        return newEvents.events().isEmpty() ? RetryOffer.Load.IDLE : RetryOffer.Load.CAUGHT_UP;
+    }
+
+    /**
+     * Returns the token that acknowledges a page. The token includes the revoked partitions,
+     * because the next poll can reach another node before this node has stored their checkpoints.
+     */
     GroupToken tokenOf(FeedPage page, RetryReader.Batch batch, int scope, long incarnation) {
         List<GroupToken.StreamCursor> streams = new ArrayList<>();
         state.unstored()
@@ -84,7 +95,7 @@ record MemberAssignment(
             streams.add(next);
         }
         List<GroupToken.Checkpoint> checkpoints = new ArrayList<>();
-        state.reading()
+        state.owned()
                 .forEach((id, filter) ->
                         checkpoints.add(
                                 new GroupToken.Checkpoint(
@@ -93,11 +104,7 @@ record MemberAssignment(
                                         (int) filter.round(),
                                         filter.parking(),
                                         page.token().hashes()[id])));
-        int probes = (int) batch.events().stream().filter(RetriedEvent::isProbe).count();
-        int share =
-                retries.partitions().isEmpty()
-                        ? 0
-                        : Math.max(1, Math.max(retries.probes(), 2 * probes));
+        int window = retries.partitions().isEmpty() ? 0 : RetryWindow.limitAfter(batch.probes());
         return new GroupToken(
                 scope,
                 member,
@@ -106,6 +113,6 @@ record MemberAssignment(
                 incarnation,
                 checkpoints,
                 streams,
-                new GroupToken.Pace(share, batch.needsRoom()));
+                new GroupToken.Pace(window, batch.needsRoom()));
     }
 }

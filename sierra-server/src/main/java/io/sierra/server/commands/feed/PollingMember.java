@@ -10,6 +10,7 @@ import io.sierra.server.commands.internal.InFlightTracker;
 import io.sierra.server.commands.internal.InFlightTracker.GroupInstruction;
 import io.sierra.server.commands.internal.InFlightTracker.Snapshot;
 import io.sierra.server.commands.internal.RetryReader;
+import io.sierra.server.commands.internal.RetryWindow;
 import io.sierra.server.commands.internal.TrackedMember;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.groups.GroupException;
@@ -34,6 +35,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -78,6 +80,12 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     private long lastPollNanos;
     private long cursor;
     private int lastPageEvents;
+    private int lastPageRetries;
+    private Set<Integer> lastPagePartitions = Set.of();
+
+    /** The most retries in the current poll's page. */
+    private int retryLimit = 1;
+
     private boolean hasEnded;
     private boolean isRetryTurn;
 
@@ -112,8 +120,10 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         this.inherited = arguments.ack();
         this.rejections = arguments.rejections();
         this.poller = poller;
-        if (inherited != null && inherited.pace().share() > 0) {
-            tracker.inheritRetryShare(rejections.isEmpty() ? inherited.pace().share() : 1);
+        if (inherited != null && inherited.pace().window() > 0) {
+            // In a token of release 0.7.0, the window can be more than twice the page's retries.
+            retryLimit = RetryWindow.limitAfter(inherited.streams().size());
+            tracker.inheritRetryWindow(rejections.isEmpty() ? inherited.pace().window() : 1);
             isRetryTurn = inherited.pace().isRetryTurn();
         }
     }
@@ -139,6 +149,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
             Map<Integer, Long> positions = tracker.snapshot().positions();
             if (hasPage
                     && ack.checkpoints().stream()
+                            .filter(each -> lastPagePartitions.contains(each.partitionId()))
                             .anyMatch(each ->
                                     positions.getOrDefault(each.partitionId(), 0L) < each.next())) {
                 return false;
@@ -150,6 +161,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         }
         wakePoll(); // it fails, because it has lost its claim
         poller = next;
+        retryLimit = RetryWindow.limitAfter(lastPageRetries);
         isPolling = true;
         return true;
     }
@@ -182,7 +194,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
                 cursor,
                 isBalanced,
                 startsAfterExpired,
-                tracker.retryOffer(),
+                tracker.retryOffer().limitedTo(retryLimit),
                 isRetryTurn);
     }
 
@@ -211,6 +223,8 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         cursor += retries.events().size();
         isRetryTurn = retries.needsRoom();
         lastPageEvents = page.events().size() + retries.events().size();
+        lastPageRetries = retries.probes();
+        lastPagePartitions = read.partitionIds();
         startsAfterExpired = false;
         return true;
     }
@@ -313,7 +327,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     public List<Receipt> receipts(long generation) {
         Snapshot state = tracker.snapshot();
         List<Receipt> receipts = new ArrayList<>();
-        state.reading()
+        state.owned()
                 .forEach((each, filter) ->
                         receipts.add(
                                 new Receipt(
@@ -373,10 +387,11 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         return isPolling || tracker.snapshot().isExtended() ? clock.nanoTime() : lastPollNanos;
     }
 
+    /** An extension counts as activity, which prevents a timeout but not the report of a hang. */
     @Override
     public @Nullable Wait currentWait() {
         InFlightTracker.AcknowledgementWait waiting = tracker.snapshot().waiting();
-        return waiting == null || tracker.snapshot().isExtended()
+        return waiting == null
                 ? null
                 : new Wait(name(), waiting.sinceMillis(), waiting.sinceNanos(), lastPollNanos());
     }

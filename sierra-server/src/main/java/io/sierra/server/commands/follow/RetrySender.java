@@ -102,7 +102,7 @@ final class RetrySender {
                 member.retryReader(offer, wanted, (_, _) -> true)
                         .read(
                                 hasBacklog ? Math.max(1, offer.shareOf(batchEvents)) : batchEvents,
-                                hasBacklog ? offer.probes() : offer.idleProbes(),
+                                hasBacklog ? RetryOffer.Load.BACKLOG : RetryOffer.Load.IDLE,
                                 ends);
         tracker.onRetried(/* cursor= */ 0, List.of(), batch.skipped());
         unsent.addAll(batch.events());

@@ -105,6 +105,7 @@ public final class InFlightTracker {
      * @param instructions the number of instructions applied
      * @param assignment changes with each instruction that invalidates a page that is being read
      * @param reading the partitions being read, by id, with their redelivery filters
+     * @param owned the same for all partitions of the member, including the revoked partitions
      * @param positions the first unacknowledged sequence of each owned partition
      * @param givenUp the positions of the revoked partitions that may now be reassigned
      * @param moved total progress, in the units of {@link #CHECKPOINT_THRESHOLD}
@@ -118,6 +119,7 @@ public final class InFlightTracker {
             long instructions,
             long assignment,
             Map<Integer, RedeliveryFilter> reading,
+            Map<Integer, RedeliveryFilter> owned,
             Map<Integer, Long> positions,
             Map<Integer, Long> givenUp,
             long moved,
@@ -154,7 +156,7 @@ public final class InFlightTracker {
     private long instructions;
     private long assignment;
     private final ConsumerClock clock;
-    private final RetryShare retryShare;
+    private final RetryWindow retryWindow;
     private RetryTracker retries;
     private boolean isFull;
     private long nextCursor;
@@ -171,8 +173,8 @@ public final class InFlightTracker {
 
     public InFlightTracker(ConsumerClock clock) {
         this.clock = clock;
-        this.retryShare = new RetryShare(clock.nanoTime());
-        this.retries = new RetryTracker(retryShare, clock);
+        this.retryWindow = new RetryWindow(clock.nanoTime());
+        this.retries = new RetryTracker(retryWindow, clock);
         this.acknowledgedNanos = clock.nanoTime();
     }
 
@@ -213,10 +215,10 @@ public final class InFlightTracker {
     }
 
     /**
-     * Continues with the retry share of a predecessor. Call before other threads see the tracker.
+     * Continues with the retry window of a predecessor. Call before other threads see the tracker.
      */
-    public void inheritRetryShare(int events) {
-        retryShare.inherit(events);
+    public void inheritRetryWindow(int events) {
+        retryWindow.restartAt(events);
     }
 
     /** Returns the retries that may start now. */
@@ -468,7 +470,7 @@ public final class InFlightTracker {
         boolean hasChanged = instruction.generation() != generation;
         if (hasChanged) {
             unacknowledged.clear();
-            retries = new RetryTracker(retryShare, clock);
+            retries = new RetryTracker(retryWindow, clock);
             partitions.clear();
             reading.clear();
             revoked.clear();
@@ -574,7 +576,9 @@ public final class InFlightTracker {
             positions.put(id, partition.acknowledged);
             filters.put(id, partition.redelivery);
         });
+        Map<Integer, RedeliveryFilter> owned = revoked.isEmpty() ? filters : new HashMap<>(filters);
         revoked.forEach((partition, deadline) -> {
+            owned.put(partition.id, partition.redelivery);
             unstored.addAll(partition.unstored.values());
             positions.put(partition.id, partition.acknowledged);
             if (partition.inFlight == 0 || (now - deadline >= 0 && !isExtended)) {
@@ -590,6 +594,7 @@ public final class InFlightTracker {
                 instructions,
                 assignment,
                 filters,
+                owned,
                 positions,
                 givenUp,
                 moved,

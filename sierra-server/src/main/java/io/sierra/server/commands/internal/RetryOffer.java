@@ -1,5 +1,6 @@
 package io.sierra.server.commands.internal;
 
+import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStreams;
 import java.util.Map;
 
@@ -23,6 +24,38 @@ public record RetryOffer(
 
     /** A partition's streams, and the sequence from which its reader has withheld no event. */
     public record Partition(FailedStreams streams, long end) {}
+
+    /** The new events with which a batch of retries competes. */
+    public enum Load {
+        /** More new events wait than the member can take. */
+        BACKLOG,
+
+        /** The page has all new events, and its remaining room is free for first retries. */
+        CAUGHT_UP,
+
+        /** There are no new events. */
+        IDLE
+    }
+
+    /** Returns the most failed events in a batch; see {@link FailedStream#hasPriority}. */
+    int probesAt(Load load, boolean hasPriority) {
+        return switch (load) {
+            case BACKLOG -> probes;
+            case CAUGHT_UP -> hasPriority ? idleProbes : probes;
+            case IDLE -> idleProbes;
+        };
+    }
+
+    /** Returns this offer with at most this many failed events. */
+    public RetryOffer limitedTo(int limit) {
+        return new RetryOffer(
+                partitions,
+                nowMillis,
+                Math.min(probes, limit),
+                Math.min(idleProbes, limit),
+                hasResuming,
+                hadProbe);
+    }
 
     /** Returns the part of a page or a window that new events must leave to the retries. */
     public long shareOf(long events) {

@@ -1,49 +1,39 @@
 package io.sierra.server.commands.internal;
 
-import static io.sierra.storage.read.internal.EventViews.partitionKeyOf;
-import static io.sierra.storage.read.internal.EventViews.streamIdOf;
-
 import io.sierra.cluster.Node;
 import io.sierra.cluster.subscription.EventFilter;
-import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.id.StreamId;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStream.State;
 import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.groups.internal.RetriedEvent;
+import io.sierra.server.groups.internal.StreamCursorFinder;
 import io.sierra.server.groups.internal.StreamProgress;
 import io.sierra.server.internal.ConsumerClock;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.SharedThreads;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.function.IntToLongFunction;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses one batch of a member's retries through the stream index: the failed events, in the order
- * in which they became due, and the later events of the streams that have resumed. A batch has no
- * effect until the {@link InFlightTracker} records it.
+ * Chooses one batch of a member's retries: the failed events, in {@link FailedStreams#RETRY_ORDER},
+ * and the later events of the streams that have resumed. A batch has no effect until the {@link
+ * InFlightTracker} records it.
  */
 public final class RetryReader {
     private static final Logger LOG = LoggerFactory.getLogger(RetryReader.class);
 
     /** The end of a partition to leave out. No watermark reaches this value. */
     public static final long UNREADABLE = Long.MAX_VALUE;
-
-    /** Bound the time that a batch takes, and the size of its token. */
-    private static final int MAX_SKIPPED_EVENTS = 10_000;
-
-    private static final int MAX_EMPTY_STREAMS = 500;
 
     private static final long MAX_UNREADABLE_STREAM_MILLIS = 300_000;
     private static final long UNREADABLE_PARTITION_MILLIS = 500;
@@ -63,6 +53,11 @@ public final class RetryReader {
             boolean needsRoom,
             boolean skipsExpired) {
         public static final Batch EMPTY = new Batch(List.of(), List.of(), false, false, false);
+
+        /** Returns the number of failed events, without the later events of their streams. */
+        public int probes() {
+            return (int) events.stream().filter(RetriedEvent::isProbe).count();
+        }
     }
 
     /** Receives the chosen events. */
@@ -80,18 +75,11 @@ public final class RetryReader {
     private final EventReader reader;
     private final EventFilter filter;
     private final RetryOffer offer;
-    private final Sink sink;
+    private final RetryBatchBuilder batch;
     private final ConsumerClock clock;
 
     /** When to try each unreadable source again. Shared by the batches of a member. */
     private final Map<Source, Long> unreadable;
-
-    private final List<RetriedEvent> events = new ArrayList<>();
-    private final List<StreamProgress> skipped = new ArrayList<>();
-    private int skippedEvents;
-    private boolean isClosed;
-    private boolean hasMore;
-    private boolean skipsExpired;
 
     RetryReader(
             Node node,
@@ -105,7 +93,7 @@ public final class RetryReader {
         this.reader = node.reader().withoutRetries();
         this.filter = filter;
         this.offer = offer;
-        this.sink = sink;
+        this.batch = new RetryBatchBuilder(sink);
         this.unreadable = unreadable;
     }
 
@@ -114,64 +102,44 @@ public final class RetryReader {
      *
      * @param ends by partition id, the position of the partition's reader
      */
-    public Batch read(long maxEvents, int probes, IntToLongFunction ends)
+    public Batch read(long maxEvents, RetryOffer.Load load, IntToLongFunction ends)
             throws SharedThreads.InArchiveException {
         unreadable.values().removeIf(millis -> millis <= offer.nowMillis());
         if (offer.hasResuming() && offer.hadProbe()) {
-            read(State.RESUMING, maxEvents - Math.min(probes, maxEvents / 2), ends);
+            long reserved = Math.min(offer.probesAt(load, /* hasPriority= */ true), maxEvents / 2);
+            readStreams(headsOf(State.RESUMING), _ -> maxEvents - reserved, ends);
         }
-        long limit = Math.min(maxEvents, (long) events.size() + probes);
-        read(State.RETRYING, limit, ends);
-        read(State.DELAYED, limit, ends);
+        long resumed = batch.size();
+        readStreams(
+                headsOf(State.RETRYING, State.DELAYED),
+                stream -> Math.min(maxEvents, resumed + offer.probesAt(load, stream.hasPriority())),
+                ends);
         if (offer.hasResuming() && !offer.hadProbe()) {
-            read(State.RESUMING, maxEvents, ends);
+            readStreams(headsOf(State.RESUMING), _ -> maxEvents, ends);
         }
-        return new Batch(events, skipped, hasMore, isClosed && events.isEmpty(), skipsExpired);
+        return batch.build();
     }
 
     /** Reads a batch of released events instead, which the retry window does not limit. */
     public Batch readReleased(long maxEvents, IntToLongFunction ends)
             throws SharedThreads.InArchiveException {
         unreadable.values().removeIf(millis -> millis <= offer.nowMillis());
-        read(State.RELEASED, maxEvents, ends);
-        return new Batch(events, skipped, hasMore, /* needsRoom= */ false, skipsExpired);
+        readStreams(headsOf(State.RELEASED), _ -> maxEvents, ends);
+        return batch.build();
     }
 
-    private void read(State state, long limit, IntToLongFunction ends)
-            throws SharedThreads.InArchiveException {
+    /** Returns each partition's first due stream in each of some states. */
+    private Queue<Head> headsOf(State... states) {
         Queue<Head> heads =
-                new PriorityQueue<>(Comparator.comparing(Head::stream, FailedStreams.QUEUE_ORDER));
+                new PriorityQueue<>(Comparator.comparing(Head::stream, FailedStreams.RETRY_ORDER));
         offer.partitions()
-                .forEach((id, partition) ->
-                        enqueue(
-                                heads,
-                                id,
-                                partition.streams(),
-                                partition.streams().firstDue(state, offer.nowMillis())));
-        while (!heads.isEmpty()
-                && !isClosed
-                && events.size() < limit
-                && skippedEvents < MAX_SKIPPED_EVENTS
-                && skipped.size() < MAX_EMPTY_STREAMS) {
-            Head head = heads.remove();
-            int id = head.partitionId;
-            if (isUnreadable(id, "") || reader.watermark(id) < ends.applyAsLong(id)) {
-                hasMore = true;
-                continue;
-            }
-            if (isUnreadable(id, head.stream.id())) {
-                hasMore = true;
-            } else {
-                new StreamScan(
-                                id,
-                                head.stream,
-                                ends.applyAsLong(id),
-                                state.isCatchingUp() ? limit : events.size() + 1L)
-                        .run();
-            }
-            enqueue(heads, id, head.all, head.all.nextDue(head.stream, offer.nowMillis()));
-        }
-        hasMore |= !heads.isEmpty();
+                .forEach((id, partition) -> {
+                    FailedStreams streams = partition.streams();
+                    for (State state : states) {
+                        enqueue(heads, id, streams, streams.firstDue(state, offer.nowMillis()));
+                    }
+                });
+        return heads;
     }
 
     private static void enqueue(
@@ -181,193 +149,59 @@ public final class RetryReader {
         }
     }
 
+    /** Reads streams in order, until the batch has the size that is the next stream's limit. */
+    private void readStreams(
+            Queue<Head> heads, ToLongFunction<FailedStream> limits, IntToLongFunction ends)
+            throws SharedThreads.InArchiveException {
+        while (!heads.isEmpty()) {
+            Head head = heads.remove();
+            long room = limits.applyAsLong(head.stream) - batch.size();
+            if (room <= 0 || batch.isFull()) {
+                batch.onRemainingWork();
+                return;
+            }
+            int id = head.partitionId;
+            long end = ends.applyAsLong(id);
+            if (isUnreadable(id, "") || reader.watermark(id) < end) {
+                batch.onRemainingWork();
+            } else {
+                readStream(id, head.stream, end, room);
+                enqueue(heads, id, head.all, head.all.nextDue(head.stream, offer.nowMillis()));
+            }
+        }
+    }
+
+    private void readStream(int partitionId, FailedStream stream, long end, long maxEvents)
+            throws SharedThreads.InArchiveException {
+        if (isUnreadable(partitionId, stream.id())) {
+            batch.onRemainingWork();
+            return;
+        }
+        long watermark = reader.watermark(partitionId);
+        var finder = new StreamCursorFinder(node, reader, partitionId, stream, watermark);
+        try {
+            new FailedStreamReader(finder, filter, batch, end, maxEvents).read();
+        } catch (SharedThreads.InArchiveException e) {
+            throw e;
+        } catch (IOException e) {
+            markUnreadable(partitionId, stream.id(), e);
+        }
+    }
+
     private boolean isUnreadable(int partitionId, String stream) {
         return !unreadable.isEmpty() && unreadable.containsKey(new Source(partitionId, stream));
     }
 
-    /** Reads one stream from its cursor. */
-    private final class StreamScan {
-        private final int partitionId;
-        private final FailedStream stream;
-        private final StreamId id;
-        private final long end;
-        private final long limit;
-        private final long watermark;
-
-        /** The cursor after the chosen events. */
-        private long next;
-
-        private long version;
-        private boolean hasFound;
-        private boolean isVersionExact;
-        private boolean hasStopped;
-
-        StreamScan(int partitionId, FailedStream stream, long end, long limit) {
-            this.partitionId = partitionId;
-            this.stream = stream;
-            this.id = StreamId.of(stream.id());
-            this.end = end;
-            this.limit = limit;
-            this.watermark = reader.watermark(partitionId);
-            this.next = stream.sequence();
-            this.version = stream.version();
+    private void markUnreadable(int partitionId, String stream, IOException cause) {
+        if (unreadable.isEmpty()) {
+            LOG.warn("cannot read stream {} for a retry: {}", stream, cause.getMessage());
         }
-
-        void run() throws SharedThreads.InArchiveException {
-            int before = events.size();
-            try {
-                scan();
-                next = hasStopped ? next : end;
-                skipsExpired |=
-                        !hasFound
-                                && !hasStopped
-                                && !stream.state().isCatchingUp()
-                                && stream.sequence() < end;
-            } catch (SharedThreads.InArchiveException e) {
-                throw e;
-            } catch (IOException e) {
-                if (unreadable.isEmpty()) {
-                    LOG.warn("cannot read stream {} for a retry: {}", id, e.getMessage());
-                }
-                // The more streams are unreadable, the longer it takes to reach the streams behind
-                // them.
-                long pauseMillis =
-                        Math.min(
-                                4 * UNREADABLE_PARTITION_MILLIS * (unreadable.size() + 1),
-                                MAX_UNREADABLE_STREAM_MILLIS);
-                unreadable.put(new Source(partitionId, stream.id()), clock.millis() + pauseMillis);
-                unreadable.put(
-                        new Source(partitionId, ""), clock.millis() + UNREADABLE_PARTITION_MILLIS);
-            }
-            hasMore |= next < end;
-            StreamProgress progress = StreamProgress.of(partitionId, stream, next, version);
-            if (events.size() > before) {
-                events.add(events.removeLast().with(progress));
-            } else if (next > stream.sequence()
-                    || version > stream.version()
-                    || (next >= end && !stream.state().isWaiting())) {
-                skipped.add(progress);
-            }
-        }
-
-        private void scan() throws IOException {
-            PartitionKey usual = node.keyRule().keyOf(id);
-            if (node.partitioning().partitionOf(usual) == partitionId) {
-                scan(usual);
-                if (hasFound || reader.streamVersion(id, usual, watermark) >= 0) {
-                    return;
-                }
-            }
-            PartitionKey chosen = findKey();
-            if (chosen != null) {
-                scan(chosen);
-            }
-        }
-
-        /** Finds a key that a client has chosen. An event is next to the cursor, unless trimmed. */
-        private @Nullable PartitionKey findKey() throws IOException {
-            List<PartitionKey> found = new ArrayList<>();
-            long from = Math.max(0, next - 1);
-            while (found.isEmpty() && !hasStopped && from != ScanRange.NO_MORE && from < end) {
-                from =
-                        reader.scanPartition(
-                                partitionId,
-                                ScanRange.ascending(from, end - 1),
-                                Math.max(2, next - stream.sequence()),
-                                watermark,
-                                event -> {
-                                    if (streamIdOf(event).equals(id)) {
-                                        found.add(partitionKeyOf(event));
-                                        return false;
-                                    }
-                                    return skip(event);
-                                });
-            }
-            return found.isEmpty() ? null : found.getFirst();
-        }
-
-        private void scan(PartitionKey key) throws IOException {
-            isVersionExact = version == 0;
-            scanForward(key);
-            if (!isVersionExact) {
-                // After an accepted loss, new events may reuse the versions before the cursor's.
-                long last = version - 1;
-                while (last >= 0 && last != ScanRange.NO_MORE && !isVersionExact) {
-                    last =
-                            reader.scanStream(
-                                    id,
-                                    key,
-                                    new ScanRange(0, last, /* isBackwards= */ true),
-                                    /* count= */ 1,
-                                    watermark,
-                                    this::onEarlierEvent);
-                }
-                isVersionExact = true;
-                hasStopped = false;
-                scanForward(key);
-            }
-        }
-
-        private boolean onEarlierEvent(EventView event) {
-            isVersionExact = event.partitionSequence() < stream.sequence();
-            version = isVersionExact ? version : event.streamVersion();
-            return true;
-        }
-
-        private void scanForward(PartitionKey key) throws IOException {
-            long from = version;
-            while (!hasStopped && from != ScanRange.NO_MORE) {
-                long count = limit - events.size() + 1 + Math.abs(version - stream.version());
-                from =
-                        reader.scanStream(
-                                id,
-                                key,
-                                ScanRange.ascending(from, Long.MAX_VALUE),
-                                count,
-                                watermark,
-                                this::onEvent);
-            }
-        }
-
-        private boolean onEvent(EventView event) {
-            long sequence = event.partitionSequence();
-            isVersionExact |= sequence <= stream.sequence();
-            if (!isVersionExact) {
-                hasStopped = true;
-                return false;
-            }
-            hasFound = true;
-            skipsExpired |= event.streamVersion() > version;
-            version = event.streamVersion();
-            if (sequence < Math.min(end, stream.sequence())
-                    || (sequence < end && !filter.matches(event))) {
-                version++;
-                return skip(event);
-            }
-            next = Math.min(sequence, end);
-            boolean isSuspect = sequence < stream.attempts().suspectsEnd();
-            hasStopped = sequence >= end || events.size() >= limit || isClosed;
-            if (!hasStopped) {
-                hasStopped = (isSuspect && !events.isEmpty()) || !sink.tryAdd(event, isSuspect);
-                isClosed = hasStopped || isSuspect;
-            }
-            if (!hasStopped) {
-                StreamProgress progress = StreamProgress.of(partitionId, stream, ++next, ++version);
-                events.add(
-                        new RetriedEvent(
-                                sequence,
-                                event.streamVersion(),
-                                progress,
-                                !stream.state().isCatchingUp(),
-                                isSuspect));
-            }
-            return !hasStopped;
-        }
-
-        private boolean skip(EventView event) {
-            next = Math.max(next, event.partitionSequence() + 1);
-            hasStopped = ++skippedEvents >= MAX_SKIPPED_EVENTS;
-            return !hasStopped;
-        }
+        // The more streams are unreadable, the longer it takes to reach the streams behind them.
+        long pauseMillis =
+                Math.min(
+                        4 * UNREADABLE_PARTITION_MILLIS * (unreadable.size() + 1),
+                        MAX_UNREADABLE_STREAM_MILLIS);
+        unreadable.put(new Source(partitionId, stream), clock.millis() + pauseMillis);
+        unreadable.put(new Source(partitionId, ""), clock.millis() + UNREADABLE_PARTITION_MILLIS);
     }
 }

@@ -25,16 +25,17 @@ final class RetryTracker {
     private final Map<Long, RetriedEvent> sent = new LinkedHashMap<>();
 
     private final Map<Long, Rejection> rejections = new HashMap<>();
-    private final RetryShare share;
+    private final RetryWindow window;
     private final ConsumerClock clock;
     private boolean hadProbe;
     private boolean hasSuspect;
+    private int attempts;
     private int successes;
-    private int failures;
+    private boolean hasFailure;
 
-    RetryTracker(RetryShare share, ConsumerClock clock) {
+    RetryTracker(RetryWindow window, ConsumerClock clock) {
         this.clock = clock;
-        this.share = share;
+        this.window = window;
     }
 
     void onSent(long cursor, RetriedEvent event) {
@@ -69,7 +70,7 @@ final class RetryTracker {
         rejections.putAll(rejected);
         int failed = (int) rejected.values().stream().filter(each -> !each.isRelease()).count();
         if (failed > 0) {
-            share.onRejected(failed, elapsedNanos);
+            window.onRejected(failed, elapsedNanos);
         }
     }
 
@@ -78,12 +79,15 @@ final class RetryTracker {
         Rejection rejection = isRejecting() ? rejections.remove(cursor) : null;
         RetriedEvent event = sent.isEmpty() ? null : sent.remove(cursor);
         if (event != null) {
-            failures += rejection != null && !rejection.isRelease() ? 1 : 0;
+            boolean isReleased = rejection != null && rejection.isRelease();
+            hasFailure |= rejection != null && !isReleased;
+            attempts += event.isProbe() && !isReleased ? 1 : 0;
             successes += event.isProbe() && rejection == null ? 1 : 0;
             if (sent.isEmpty()) {
-                share.onBatch(successes, failures, clock.nanoTime());
+                window.onBatch(attempts, successes, hasFailure, clock.nanoTime());
+                attempts = 0;
                 successes = 0;
-                failures = 0;
+                hasFailure = false;
             }
         }
         return event;
@@ -91,7 +95,7 @@ final class RetryTracker {
 
     RetryOffer offer(Collection<PartitionProgress> reading) {
         if (reading.stream().allMatch(each -> each.redelivery.failed().isEmpty())) {
-            share.reset();
+            window.restartAt(1);
             return RetryOffer.NONE;
         }
         if (!sent.isEmpty() || isRejecting()) {
@@ -116,6 +120,9 @@ final class RetryTracker {
             hasProbes |= probes;
             hasResuming |= resumes;
         }
+        if (!hasProbes) {
+            window.restartAt(1);
+        }
         if (reading.stream().mapToInt(each -> each.unstored.size()).sum() > MAX_UNSTORED_STREAMS) {
             return new RetryOffer(
                     due,
@@ -128,8 +135,8 @@ final class RetryTracker {
         return new RetryOffer(
                 due,
                 now,
-                hasProbes ? share.besideNewEvents(clock.nanoTime()) : 0,
-                hasProbes ? share.whileIdle() : 0,
+                hasProbes ? window.besideNewEvents(clock.nanoTime()) : 0,
+                hasProbes ? window.whileIdle() : 0,
                 hasResuming,
                 hadProbe);
     }

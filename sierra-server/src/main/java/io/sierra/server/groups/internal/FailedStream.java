@@ -144,6 +144,16 @@ public record FailedStream(
                 state.isParked() ? attempts.restartedAt(sequence) : attempts);
     }
 
+    /** Ends the wait at an operator's request, ahead of the retries that are already due. */
+    public FailedStream retriedAt(long nowMillis) {
+        return to(State.RETRYING, nowMillis, retried().attempts);
+    }
+
+    /** Returns true if the next delivery is the event's first retry, or has been requested. */
+    public boolean hasPriority() {
+        return state == State.RETRYING || (state == State.DELAYED && attempts.deliveries() <= 1);
+    }
+
     public FailedStream skipped() {
         return advancedTo(sequence + 1, version + 1);
     }

@@ -19,14 +19,24 @@ import org.pcollections.TreePSet;
  * time, and shares all other entries with the original.
  */
 public final class FailedStreams {
-    /** The order in which the streams of one state are served. */
-    public static final Comparator<FailedStream> QUEUE_ORDER =
+    /**
+     * The order in which due streams are served. The streams that {@linkplain
+     * FailedStream#hasPriority have priority} come first, starting with the latest to become due,
+     * so that a new failure does not wait behind the first retries of an outage. The other streams
+     * follow in the order in which they became due.
+     */
+    public static final Comparator<FailedStream> RETRY_ORDER =
             (a, b) -> {
-                int order = a.state().compareTo(b.state());
-                order = order != 0 ? order : Long.compare(a.dueMillis(), b.dueMillis());
+                int order = Long.compare(rankOf(a), rankOf(b));
                 order = order != 0 ? order : Long.compare(a.sequence(), b.sequence());
                 return order != 0 ? order : a.id().compareTo(b.id());
             };
+
+    private static final Comparator<FailedStream> QUEUE_ORDER =
+            (a, b) ->
+                    a.state() == b.state()
+                            ? RETRY_ORDER.compare(a, b)
+                            : a.state().compareTo(b.state());
 
     public static final FailedStreams NONE =
             new FailedStreams(
@@ -85,7 +95,7 @@ public final class FailedStreams {
         return byId.tailMap(id, /* inclusive= */ false).values();
     }
 
-    /** Returns the streams of one state, in {@link #QUEUE_ORDER}. */
+    /** Returns the streams of one state, in {@link #RETRY_ORDER}. */
     public SortedSet<FailedStream> in(State state) {
         return firstDue(state, Long.MAX_VALUE) == null
                 ? NONE.queue
@@ -94,18 +104,31 @@ public final class FailedStreams {
 
     /** Returns the first stream of a state, or null if no such stream is due. */
     public @Nullable FailedStream firstDue(State state, long nowMillis) {
-        return isEmpty() ? null : nextDue(bound(state, Long.MIN_VALUE), nowMillis);
+        // A requested retry is due even if the clock of the requesting node is ahead.
+        long firstRank = state == State.DELAYED ? ~nowMillis : Long.MIN_VALUE;
+        return isEmpty() ? null : nextDue(bound(state, firstRank), nowMillis);
     }
 
     /** Returns the next stream of the same state, or null if no further stream is due. */
     public @Nullable FailedStream nextDue(FailedStream previous, long nowMillis) {
         FailedStream next = queue.higher(previous);
-        return next != null && next.state() == previous.state() && next.dueMillis() <= nowMillis
+        return next != null && next.state() == previous.state() && rankOf(next) <= nowMillis
                 ? next
                 : null;
     }
 
-    private static FailedStream bound(State state, long dueMillis) {
+    /** The due streams form one range, with the ranks from {@code ~now} to {@code now}. */
+    private static long rankOf(FailedStream stream) {
+        return stream.hasPriority() ? ~stream.dueMillis() : stream.dueMillis();
+    }
+
+    /** Returns a search key that precedes all streams of a state and a rank. */
+    private static FailedStream bound(State state, long rank) {
+        FailedStream key = placeholder(state, rank);
+        return key.hasPriority() ? placeholder(state, ~rank) : key;
+    }
+
+    private static FailedStream placeholder(State state, long dueMillis) {
         return new FailedStream("", 0, 0, 0, state, dueMillis, FailedStream.Attempts.NONE);
     }
 

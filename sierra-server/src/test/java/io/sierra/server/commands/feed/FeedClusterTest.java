@@ -59,6 +59,33 @@ final class FeedClusterTest {
     }
 
     @Test
+    void acknowledgedEvents_neverReturn_whileConsumersJoinLeaveAndChangeNodes(
+            @TempDir Path directory) throws Exception {
+        try (RealCluster cluster = new RealCluster(directory, 3, 3)) {
+            cluster.startAll();
+            try (FeedClient first = new FeedClient(cluster.connect(0));
+                    FeedClient second = new FeedClient(cluster.connect(1))) {
+                GroupConsumer a = new GroupConsumer("a");
+                GroupConsumer b = new GroupConsumer("b");
+                for (int round = 0; round < 3; round++) {
+                    List<String> appended = GroupConsumer.appendStreams(first, round + "-", 24);
+                    List<String> delivered = new ArrayList<>(a.poll(first, "COUNT", 4).streams());
+                    a.poll(first, "LEAVE");
+                    delivered.addAll(a.poll(second).streams());
+                    delivered.addAll(b.poll(second).streams());
+                    delivered.addAll(b.poll(second, "BLOCK", 10).streams());
+                    delivered.addAll(a.poll(second).streams()); // acknowledges revoked partitions
+                    delivered.addAll(a.drain(first));
+                    delivered.addAll(b.drain(second));
+                    b.poll(second, "LEAVE");
+
+                    assertThat(delivered).containsExactlyInAnyOrderElementsOf(appended);
+                }
+            }
+        }
+    }
+
+    @Test
     @Timeout(value = 25, threadMode = ThreadMode.SEPARATE_THREAD)
     void groupConsumer_continuesBesidePartitionsWithoutAReplica(@TempDir Path directory)
             throws Exception {

@@ -228,6 +228,8 @@ final class FeedGroupTest {
         awaitMembers(client, "a:8");
         assertThat(client.error(b.command("NAMES", 2, "A", "B"))).contains("must use the same");
 
+        assertThat(group(client).get("members").elements().getFirst().map()).containsKey("hang");
+
         client.run("EGROUP", "g", "EXTEND", "a", 0);
         awaitMembers(client);
 

@@ -1,6 +1,8 @@
 package io.sierra.server.commands.feed;
 
 import static io.sierra.server.commands.feed.GroupConsumer.group;
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -18,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -107,6 +110,50 @@ final class GroupRetryTest {
         }
         assertThat(retriesIn(page)).isEqualTo(8);
         assertThat(retriesIn(reject(page, 16, "down", "DELAY", 0))).isLessThanOrEqualTo(1);
+    }
+
+    @Test
+    void retriesOfAnIdleMember_startAtOneAndDouble_inEachOutage() throws IOException {
+        appendStreams("bad-parked", 1);
+        parkAll();
+        for (int outage = 0; outage < 2; outage++) {
+            appendStreams("bad", 15);
+            Page page = reject(a.poll(client), 100, "down", "DELAY", 0);
+            for (int expected : new int[] {1, 2, 4, 8}) {
+                assertThat(retriesIn(page)).isEqualTo(expected);
+                page = a.poll(client);
+            }
+        }
+    }
+
+    @Test
+    void firstRetry_overtakesTheStreamsThatKeepFailing() throws IOException {
+        appendStreams("bad", 20);
+        Page page = a.poll(client);
+        for (long retries = 0; retries < 20; retries += retriesIn(page)) {
+            page = reject(page, 100, "down", "DELAY", 0);
+        }
+        client.append("bad-once", "E");
+        page = reject(page, 2, "down", "DELAY", 0);
+        assertThat(page.streams()).contains("bad-once");
+
+        assertThat(reject(page, 1, "down", "DELAY", 0).streams()).containsExactly("bad-once");
+    }
+
+    @Test
+    void reasonsOfALargePage_areStoredInSmallTransactions() throws IOException {
+        appendStreams("bad", 200);
+        parkAll();
+
+        Map<String, Long> sizes =
+                client.run("EPSCAN", 0, "-", "+", "COUNT", 1_000).events().stream()
+                        .collect(
+                                groupingBy(
+                                        event -> event.get("transaction_id").text(), counting()));
+        assertThat(Collections.max(sizes.values())).isEqualTo(16);
+        assertThat(client.run("ESUBS", "GROUP", "g", "COUNT", 1_000).get("set_aside").elements())
+                .hasSize(200)
+                .allMatch(each -> each.map().containsKey("reason"));
     }
 
     @ParameterizedTest

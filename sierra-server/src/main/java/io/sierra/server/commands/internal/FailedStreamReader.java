@@ -1,0 +1,164 @@
+package io.sierra.server.commands.internal;
+
+import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.RetriedEvent;
+import io.sierra.server.groups.internal.StreamCursorFinder;
+import io.sierra.server.groups.internal.StreamProgress;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ScanRange;
+import java.io.IOException;
+
+/** Reads one failed stream from its cursor into a batch. Use one instance for one read. */
+final class FailedStreamReader {
+    private final StreamCursorFinder finder;
+    private final FailedStream stream;
+    private final EventFilter filter;
+    private final RetryBatchBuilder batch;
+    private final long end;
+    private final long maxEvents;
+
+    /** The cursor after the chosen and the skipped events. */
+    private long next;
+
+    private long version;
+    private long chosenEvents;
+    private boolean isVersionSafe;
+    private boolean hasFound;
+    private boolean hasStopped;
+
+    /** {@code end} is the position of the partition's reader, which delivers the later events. */
+    FailedStreamReader(
+            StreamCursorFinder finder,
+            EventFilter filter,
+            RetryBatchBuilder batch,
+            long end,
+            long maxEvents) {
+        this.finder = finder;
+        this.stream = finder.stream();
+        this.filter = filter;
+        this.batch = batch;
+        this.end = end;
+        this.maxEvents = isProbe() ? 1 : maxEvents;
+        this.next = stream.sequence();
+        this.version = stream.version();
+    }
+
+    /** Returns true if the event at the cursor has failed, and must succeed before the next one. */
+    private boolean isProbe() {
+        return !stream.state().isCatchingUp();
+    }
+
+    /** Reads the stream. If a read fails, the batch keeps the events before the failure. */
+    void read() throws IOException {
+        try {
+            readWithAnyKey();
+            if (!hasStopped) {
+                next = end;
+                if (!hasFound && isProbe() && stream.sequence() < end) {
+                    batch.onExpiredEvent();
+                }
+            }
+        } finally {
+            reportProgress();
+        }
+    }
+
+    private void readWithAnyKey() throws IOException {
+        PartitionKey implied = finder.impliedKey();
+        if (implied != null) {
+            readWith(implied);
+            if (hasFound || finder.lastVersion(implied) >= 0) {
+                return;
+            }
+        }
+        PartitionKey chosen = finder.searchKey(end, this::skip);
+        if (chosen != null) {
+            readWith(chosen);
+        }
+    }
+
+    /** Tries the stored version first, which saves a search if its event is at the cursor. */
+    private void readWith(PartitionKey key) throws IOException {
+        isVersionSafe = version == 0;
+        scan(key);
+        if (!isVersionSafe) {
+            version = finder.safeVersion(key);
+            isVersionSafe = true;
+            hasStopped = false;
+            scan(key);
+        }
+    }
+
+    private void scan(PartitionKey key) throws IOException {
+        StreamId id = StreamId.of(stream.id());
+        long from = version;
+        while (!hasStopped && from != ScanRange.NO_MORE) {
+            // One further event shows whether the stream has caught up.
+            long count = maxEvents - chosenEvents + 1 + Math.abs(version - stream.version());
+            ScanRange rest = ScanRange.ascending(from, Long.MAX_VALUE);
+            from =
+                    finder.reader()
+                            .scanStream(id, key, rest, count, finder.watermark(), this::onEvent);
+        }
+    }
+
+    private boolean onEvent(EventView event) {
+        long sequence = event.partitionSequence();
+        isVersionSafe |= sequence <= stream.sequence();
+        if (!isVersionSafe) {
+            hasStopped = true;
+            return false;
+        }
+        hasFound = true;
+        if (event.streamVersion() > version) {
+            batch.onExpiredEvent();
+        }
+        version = event.streamVersion();
+        if (sequence < end && (sequence < stream.sequence() || !filter.matches(event))) {
+            version++;
+            return skip(event);
+        }
+        next = Math.min(sequence, end);
+        hasStopped = sequence >= end || chosenEvents >= maxEvents || !tryChoose(event);
+        return !hasStopped;
+    }
+
+    private boolean tryChoose(EventView event) {
+        boolean isSuspect = next < stream.attempts().suspectsEnd();
+        StreamProgress progress = progressAt(next + 1, version + 1);
+        if (!batch.tryAdd(event, new RetriedEvent(next, version, progress, isProbe(), isSuspect))) {
+            return false;
+        }
+        next++;
+        version++;
+        chosenEvents++;
+        return true;
+    }
+
+    private boolean skip(EventView event) {
+        next = Math.max(next, event.partitionSequence() + 1);
+        batch.onSkippedEvent();
+        hasStopped = batch.isFull();
+        return !hasStopped;
+    }
+
+    private void reportProgress() {
+        if (next < end) {
+            batch.onRemainingWork();
+        }
+        if (chosenEvents > 0) {
+            batch.extendLastEvent(progressAt(next, version));
+        } else if (next > stream.sequence()
+                || version > stream.version()
+                || (next >= end && !stream.state().isWaiting())) {
+            batch.addEmptyStream(progressAt(next, version));
+        }
+    }
+
+    private StreamProgress progressAt(long sequence, long streamVersion) {
+        return StreamProgress.of(finder.partitionId(), stream, sequence, streamVersion);
+    }
+}

@@ -1,0 +1,65 @@
+package io.sierra.server.commands.internal;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides how many failed events one member retries at a time. The window starts at one event, and
+ * is never more than twice the previous batch. While new events wait, a failure at least halves the
+ * window. Not thread-safe.
+ */
+public final class RetryWindow {
+    /** Keeps a fast consumer from waiting for a stored rejection with each page. */
+    private static final long FAILURE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** How long the failing retries of an otherwise idle member may delay the next new event. */
+    private static final long IDLE_BATCH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** The window while new events wait, which never exceeds {@link #limit}. */
+    private int size = 1;
+
+    private int limit = 1;
+    private long pausedUntilNanos;
+    private long nanosPerFailure = IDLE_BATCH_NANOS;
+
+    RetryWindow(long nowNanos) {
+        pausedUntilNanos = nowNanos;
+    }
+
+    /** Returns the most retries that may follow a page or a batch with this many retries. */
+    public static int limitAfter(int retries) {
+        return Math.max(1, 2 * retries);
+    }
+
+    int besideNewEvents(long nowNanos) {
+        return nowNanos - pausedUntilNanos < 0 ? 0 : size;
+    }
+
+    int whileIdle() {
+        return Math.clamp(IDLE_BATCH_NANOS / nanosPerFailure, size, limit);
+    }
+
+    void restartAt(int events) {
+        size = events;
+        limit = events;
+    }
+
+    /** Records how long the member took to reject some events, whether retried or new. */
+    void onRejected(int events, long elapsedNanos) {
+        nanosPerFailure = Math.max(1, elapsedNanos / events);
+    }
+
+    /**
+     * Records the end of a batch.
+     *
+     * @param retries the failed events that the member has tried again
+     * @param successes the retries that have succeeded
+     * @param hasFailure true if the member has rejected a retry, or a later event of a stream
+     */
+    void onBatch(int retries, int successes, boolean hasFailure, long nowNanos) {
+        limit = limitAfter(retries);
+        size = hasFailure ? Math.max(1, Math.min(size / 2, successes)) : limit;
+        if (hasFailure && successes == 0) {
+            pausedUntilNanos = nowNanos + FAILURE_PAUSE_NANOS;
+        }
+    }
+}
