@@ -248,6 +248,21 @@ tests:
               summary: "Consumer group mails has had delayed streams for 15 minutes"
               description: "The members keep rejecting events, and the later events of these streams wait. ESUBS GROUPS lists the events."
 
+  - name: one group finishes a redelivery, and one does not
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_group_retrying_streams{job="sierradb", instance="a", group="mails"}', values: "50x18"}
+      - {series: 'sierradb_group_retrying_streams{job="sierradb", instance="a", group="billing"}', values: "50-5x10 0x8"}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: SierraDBGroupRetriesStalled}
+      - eval_time: 16m
+        alertname: SierraDBGroupRetriesStalled
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sierradb, group: mails}
+            exp_annotations:
+              summary: "Consumer group mails has been redelivering streams for 15 minutes"
+              description: "The members are missing, stalled or too slow. ESUBS GROUPS shows the members and the lag."
+
   - name: one group keeps up with a busy store, and one has no members
     interval: 1m
     input_series:

@@ -297,6 +297,14 @@ groups:
           summary: "Consumer group {{ $labels.group }} has had delayed streams for 15 minutes"
           description: "The members keep rejecting events, and the later events of these streams wait. ESUBS GROUPS lists the events."
 
+      - alert: SierraDBGroupRetriesStalled
+        expr: max by (job, group) (sierradb_group_retrying_streams) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Consumer group {{ $labels.group }} has been redelivering streams for 15 minutes"
+          description: "The members are missing, stalled or too slow. ESUBS GROUPS shows the members and the lag."
+
       - alert: SierraDBWorkersEntriesSetAside
         expr: max by (job, stream, group) (sierradb_workers_set_aside_entries) > 0
         labels: {severity: warning}

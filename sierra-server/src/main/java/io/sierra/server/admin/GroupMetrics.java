@@ -33,6 +33,7 @@ final class GroupMetrics {
     private final Map<String, Number> unreadable = new TreeMap<>();
     private final Map<String, Number> parked = new TreeMap<>();
     private final Map<String, Number> delayed = new TreeMap<>();
+    private final Map<String, Number> retrying = new TreeMap<>();
 
     /** The stall time by group and client, using the maximum if members share a name. */
     private final Map<Labels, Double> hangs = new TreeMap<>();
@@ -78,6 +79,12 @@ final class GroupMetrics {
                 "group",
                 all.delayed);
         out.gauges(
+                "group_retrying_streams",
+                "Number of streams that are being redelivered after EGROUP RETRY, EGROUP SKIP"
+                        + " or a successful retry.",
+                "group",
+                all.retrying);
+        out.gauges(
                 "group_member_hang_seconds",
                 "Time for which a stalled member has acknowledged none of its events. Present only"
                         + " for stalled members.",
@@ -96,6 +103,7 @@ final class GroupMetrics {
         unreadable.put(status.name(), group.unreadable().size());
         parked.put(status.name(), counts.parked());
         delayed.put(status.name(), counts.delayed());
+        retrying.put(status.name(), counts.retrying());
         for (Member member : group.members()) {
             Hang hang = member.hang();
             if (hang != null && hangs.size() < MAX_STALLED_MEMBERS) {

@@ -6,12 +6,46 @@ import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.NamedMember.Acknowledgement;
 import io.sierra.server.groups.internal.Receipt;
+import java.io.IOException;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the filter and the token of a joining member to a group, within a change of the stream.
  */
 record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness, FilterTrial trial) {
+    private static final Duration HANDOVER_CHECK_INTERVAL = Duration.ofMillis(10);
+    private static final int MAX_HANDOVER_CHECKS = 100;
+
+    /**
+     * Gives a consumer's previous node time to store the checkpoints of the revoked partitions,
+     * which a token of release 0.7.0 omits. Call before the change that adds the member.
+     */
+    void awaitHandover(NamedMember member) throws IOException {
+        for (int i = 0; i < MAX_HANDOVER_CHECKS && lacksRevokedPartitions(member); i++) {
+            stream.clock().sleep(HANDOVER_CHECK_INTERVAL);
+            stream.refresh();
+        }
+    }
+
+    private boolean lacksRevokedPartitions(NamedMember member) {
+        ConsumerGroup group = stream.group();
+        if (group == null) {
+            return false;
+        }
+        Acknowledgement ack = member.acknowledgementFor(group, stream.options().filter());
+        if (ack == null) {
+            return false;
+        }
+        Member issuer = group.memberOf(ack.member());
+        return issuer != null
+                && !liveness.isHere(issuer)
+                && liveness.isUp(issuer)
+                && !ack.positionsIn(group)
+                        .keySet()
+                        .containsAll(group.partitionsToMove(issuer.id()));
+    }
+
     /** Returns the stored member of the same polling consumer, or null. */
     static @Nullable Member namesakeOf(GroupMember member, ConsumerGroup group) {
         return member instanceof NamedMember ? NamedMember.find(member.name(), group) : null;

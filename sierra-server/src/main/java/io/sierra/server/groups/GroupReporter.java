@@ -27,6 +27,8 @@ import java.util.stream.Stream;
  */
 record GroupReporter(ConsumerGroup group, FailedEventReader events, Predicate<String> isVisible) {
     private static final int MAX_LISTED = 100;
+    private static final List<State> BEING_RETRIED =
+            List.of(State.RETRYING, State.RESUMING, State.REREADING);
     private static final List<State> PARKED_FIRST = List.of(State.PARKED, State.DELAYED);
 
     /**
@@ -39,7 +41,7 @@ record GroupReporter(ConsumerGroup group, FailedEventReader events, Predicate<St
     }
 
     Counts counts() {
-        return new Counts(count(State.PARKED), count(State.DELAYED));
+        return new Counts(count(State.PARKED), count(State.DELAYED), countRetrying());
     }
 
     GroupReport report(GroupOptions options, boolean isFull, long nowMillis) {
@@ -111,6 +113,21 @@ record GroupReporter(ConsumerGroup group, FailedEventReader events, Predicate<St
             }
         }
         return listed;
+    }
+
+    /** Omits the streams that have caught up with their checkpoint, and only have to rejoin. */
+    private int countRetrying() {
+        int count = 0;
+        for (PartitionState partition : group.partitions()) {
+            for (State state : BEING_RETRIED) {
+                count +=
+                        (int)
+                                visible(partition, state)
+                                        .filter(stream -> stream.sequence() < partition.next())
+                                        .count();
+            }
+        }
+        return count;
     }
 
     private int count(State state) {

@@ -619,6 +619,7 @@ public final class Groups implements AutoCloseable {
             throws IOException {
         long[] ends = reader.watermarks(node.partitioning());
         ConsumerLag lags = new ConsumerLag(reader, ends);
+        RetryLag retries = new RetryLag(node, reader, clock);
         FailedEventReader events = new FailedEventReader(reader);
         long[] listed = new long[ends.length];
         Arrays.setAll(listed, id -> isListed.test(id) && !isOffline(id) ? ends[id] : 0);
@@ -633,7 +634,8 @@ public final class Groups implements AutoCloseable {
             ConsumerGroup group = withLiveMembers(state);
             if (group != null) {
                 String name = GroupStateStream.nameOf(stream.streamId());
-                long lag = state.options().isUnstarted() ? 0 : group.lag(lags::of);
+                long lag =
+                        state.options().isUnstarted() ? 0 : group.lag(lags::of) + retries.of(group);
                 GroupReporter reporter =
                         new GroupReporter(group, events, isVisible).withoutDeleted();
                 visitor.accept(new GroupSummary(name, reporter.group(), lag), reporter, state);

@@ -261,6 +261,9 @@ final class LocalGroupCoordinator {
         }
         stream.awaitLatest();
         stream.refresh();
+        if (member instanceof NamedMember named) {
+            admission.awaitHandover(named);
+        }
         List<RejectedEvent> rejected =
                 ReasonWriter.store(read, stream.node(), stream.group(), clock.millis());
         leaving.put(member.id(), member); // a failed append may still have been stored

@@ -192,6 +192,10 @@ final class MaintenanceStatusTest {
             browser.await(".reasons", "<i>客户");
             browser.click(".reasons td button");
             RealCluster.await("it is given out", () -> metrics().contains(metric + "0.0"));
+            assertThat(metrics()).contains("group_retrying_streams{group=\"" + GROUP + "\"} 1.0");
+            browser.click(".refresh");
+            browser.await("[aria-label=Summary]", "1 stream being redelivered.");
+            browser.await(".empty", "No streams are parked or delayed");
 
             parkStream(metric);
             browser.click(".refresh");

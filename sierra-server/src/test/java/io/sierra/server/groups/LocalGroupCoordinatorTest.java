@@ -22,6 +22,7 @@ import io.sierra.server.groups.internal.StreamProgress;
 import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.internal.StateBudget;
 import io.sierra.server.testing.ClusterStatusFixture;
+import io.sierra.server.testing.ManualClock;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ScanRange;
@@ -444,6 +445,32 @@ final class LocalGroupCoordinatorTest {
         assertThat(successor.partitions)
                 .hasSize(store.partitioning().partitionCount())
                 .containsEntry(0, checkpoint);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 1000", "true, 0"})
+    void tokenWithoutTheRevokedPartitions_waitsBrieflyForTheirHandover(
+            boolean isHandedOver, long waitMillis) throws Exception {
+        cluster = new ClusterStatusFixture().status();
+        TestMember creator = new TestMember(ALL);
+        join(creator);
+        Group.Member remote = new Group.Member(POLLER, "", 1, ClusterStatusFixture.START_MILLIS);
+        change(known -> known.replaced(creator.id, remote, ALL));
+        join(new TestMember(ALL));
+        if (isHandedOver) {
+            Map<Integer, Long> revoked = state().partitionsOf(POLLER);
+            revoked.keySet().retainAll(state().partitionsToMove(POLLER));
+            change(known -> known.handedOver(POLLER, revoked));
+        }
+        ManualClock time = new ManualClock();
+        var stream = new GroupStateStream(node, GroupStateStream.idOf("g"), new GroupCache(), time);
+        var liveness = new MemberLivenessChecker(node);
+        stream.refresh();
+
+        new GroupAdmission(stream, liveness, new FilterTrial(stream, liveness))
+                .awaitHandover(new Successor());
+
+        assertThat(Duration.ofNanos(time.nanoTime())).hasMillis(waitMillis);
     }
 
     @ParameterizedTest

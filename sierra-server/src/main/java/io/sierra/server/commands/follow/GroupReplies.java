@@ -189,8 +189,10 @@ final class GroupReplies {
         List<GroupReport.Failed> pauses = report.pauses();
         GroupReport.Cut cut =
                 report.cut() == null || report.cut().rewound().isEmpty() ? null : report.cut();
+        int retrying = report.counts().retrying();
         out.mapHeader(
                 5
+                        + (retrying == 0 ? 0 : 1)
                         + (cut == null ? 0 : 1)
                         + (pauses.isEmpty() ? 0 : 1)
                         + (unreadable.isEmpty() ? 0 : 1)
@@ -241,6 +243,10 @@ final class GroupReplies {
         }
         if (cut != null) {
             write(cut, out);
+        }
+        if (retrying > 0) {
+            out.bulk("retrying_streams");
+            out.integer(retrying);
         }
     }
 

@@ -29,8 +29,11 @@ public record GroupReport(
         }
     }
 
-    /** The numbers of streams that wait for an operator, and for the end of a delay. */
-    public record Counts(int parked, int delayed) {}
+    /**
+     * The numbers of streams that wait for an operator, for the end of a delay, and for a member to
+     * finish their redelivery.
+     */
+    public record Counts(int parked, int delayed, int retrying) {}
 
     /** A position among the failed streams, which are sorted by partition and id. */
     public record Cursor(int partitionId, String stream) {}

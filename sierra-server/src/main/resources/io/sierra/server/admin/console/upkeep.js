@@ -200,7 +200,8 @@ function groupLines(ofPartitions, ofStreams, showsTroubles) {
 }
 
 /** What is wrong with a group of ESUBS GROUPS, in sentences. */
-export function troublesOf({members, unreadable, last_timeout: timeout, parked_streams: parked, delayed_streams: delayed, pauses = []}) {
+export function troublesOf({members, unreadable, last_timeout: timeout, parked_streams: parked, delayed_streams: delayed,
+    retrying_streams: retrying, pauses = []}) {
     return [
         members.length === 0 && 'The group has no members.',
         ...members.filter(({hang}) => hang).map(({hang}) => `${text(hang.client)} is stalled: no acknowledgment for ${since(hang.time)}.`),
@@ -208,6 +209,7 @@ export function troublesOf({members, unreadable, last_timeout: timeout, parked_s
             && `${text(timeout.client)} timed out ${since(timeout.time)} ago, and its partitions were reassigned.`,
         parked > 0 && `${counted(parked, 'stream')} parked.`,
         delayed > 0 && `${counted(delayed, 'stream')} delayed.`,
+        retrying > 0 && `${counted(retrying, 'stream')} being redelivered.`,
         pauses.some((one) => !one.next_attempt) && 'The group is at its limit of parked and delayed streams, and delivers only retries.',
         ...pauses.filter((one) => one.next_attempt).map(({member, stream_id: stream, partition_id: partition, next_attempt: end}) =>
             `${text(member ?? '') || 'Delivery'} is paused until ${clock(end)} by ${stream ? `stream ${text(stream)}` : `partition ${partition}`}.`),

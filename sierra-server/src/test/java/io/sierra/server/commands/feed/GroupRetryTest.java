@@ -203,9 +203,44 @@ final class GroupRetryTest {
                                 .distinct())
                 .hasSize(1_499);
         assertThat(client.run("EGROUP", "g", "RETRY").number()).isEqualTo(1_499);
+        assertThat(group(client).get("lag").number()).isGreaterThanOrEqualTo(1_499);
         assertThat(a.drain(client).stream().filter(stream -> stream.startsWith("bad")))
                 .hasSize(1_499)
                 .doesNotHaveDuplicates();
+    }
+
+    @Test
+    void retriedStreams_areReported_untilAllTheirEventsAreAcknowledged() throws IOException {
+        for (int i = 0; i < 5; i++) {
+            client.append("bad-客户", "E");
+            client.run("EAPPEND", "bad-keyed", "E", "PARTITION_KEY", KEY);
+        }
+        parkAll();
+        assertWaiting(/* events= */ 0, /* retryingStreams= */ 0);
+
+        client.run("EGROUP", "g", "RETRY");
+        assertWaiting(10, 2);
+
+        client.append("bad-客户", "E"); // after the checkpoint
+        assertWaiting(11, 2);
+
+        reject(a.poll(client), 1, "down", "DELAY", 60_000);
+        assertWaiting(11, 1);
+
+        a.poll(client, "LEAVE");
+        assertWaiting(10, 1);
+
+        client.run("EGROUP", "g", "RETRY");
+        assertThat(a.drain(client)).hasSize(10);
+        a.poll(client, "LEAVE");
+        assertWaiting(0, 0);
+    }
+
+    private void assertWaiting(int events, int retryingStreams) throws IOException {
+        RespReply group = group(client);
+        RespReply retrying = group.map().get("retrying_streams");
+        assertThat(group.get("lag").number()).isEqualTo(events);
+        assertThat(retrying == null ? 0 : retrying.number()).isEqualTo(retryingStreams);
     }
 
     @Test

@@ -1,0 +1,122 @@
+package io.sierra.server.groups;
+
+import io.sierra.cluster.Node;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.groups.internal.ConsumerGroup;
+import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.PartitionState;
+import io.sierra.server.groups.internal.StreamCursorFinder;
+import io.sierra.server.internal.ConsumerClock;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.FirstEvent;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Counts the unacknowledged events that a group's checkpoints have passed, except those of parked
+ * streams. A stream that is unreadable, or beyond the limits, counts as one event. One instance
+ * serves one listing. Blocks. Not thread-safe.
+ */
+final class RetryLag {
+    private static final int MAX_READ_STREAMS_PER_GROUP = 1_000;
+    private static final long MAX_READ_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private record Position(long version, long sequence) {}
+
+    private final Node node;
+    private final EventReader reader;
+    private final ConsumerClock clock;
+
+    /** Partitions that are not tried again, so that an outage costs one timeout for each. */
+    private final Set<Integer> unreadable = new HashSet<>();
+
+    private long readNanos;
+
+    RetryLag(Node node, EventReader reader, ConsumerClock clock) {
+        this.node = node;
+        this.reader = reader.withoutRetries();
+        this.clock = clock;
+    }
+
+    long of(ConsumerGroup group) {
+        long lag = 0;
+        int streams = 0;
+        for (int id = 0; id < group.partitions().size(); id++) {
+            PartitionState partition = group.partitions().get(id);
+            for (FailedStream stream : partition.failed().all()) {
+                if (!stream.state().isParked() && stream.sequence() < partition.next()) {
+                    streams++;
+                    lag +=
+                            streams > MAX_READ_STREAMS_PER_GROUP
+                                    ? 1
+                                    : tryCount(id, stream, partition.next());
+                }
+            }
+        }
+        return lag;
+    }
+
+    private long tryCount(int partitionId, FailedStream stream, long checkpoint) {
+        long watermark = reader.watermark(partitionId);
+        if (readNanos >= MAX_READ_NANOS
+                || watermark < checkpoint
+                || unreadable.contains(partitionId)) {
+            return 1;
+        }
+        long startNanos = clock.nanoTime();
+        try {
+            return count(
+                    new StreamCursorFinder(node, reader, partitionId, stream, watermark),
+                    checkpoint);
+        } catch (IOException _) {
+            unreadable.add(partitionId);
+            return 1;
+        } finally {
+            readNanos += clock.nanoTime() - startNanos;
+        }
+    }
+
+    private long count(StreamCursorFinder finder, long checkpoint) throws IOException {
+        PartitionKey key = finder.impliedKey();
+        if (key == null || finder.lastVersion(key) < 0) {
+            key = finder.searchKey(finder.stream().sequence() + 1, _ -> true);
+        }
+        if (key == null) {
+            return 1;
+        }
+        Optional<Position> first = firstFrom(finder, key, finder.stream().version());
+        if (first.isEmpty() || first.get().sequence() >= checkpoint) {
+            return 0;
+        }
+        // Searches for the first version that the checkpoint has not passed.
+        long low = first.get().version() + 1;
+        long high = finder.lastVersion(key) + 1;
+        while (low < high) {
+            long middle = (low + high) >>> 1;
+            if (firstFrom(finder, key, middle)
+                    .filter(at -> at.sequence() < checkpoint)
+                    .isPresent()) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low - first.get().version();
+    }
+
+    private Optional<Position> firstFrom(StreamCursorFinder finder, PartitionKey key, long version)
+            throws IOException {
+        return FirstEvent.inStream(
+                reader,
+                StreamId.of(finder.stream().id()),
+                key,
+                ScanRange.ascending(version, Long.MAX_VALUE),
+                finder.watermark(),
+                event -> new Position(event.streamVersion(), event.partitionSequence()));
+    }
+}
