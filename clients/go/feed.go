@@ -7,6 +7,7 @@ import (
 	"iter"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -90,12 +91,34 @@ func (s *Store) Work(ctx context.Context, group, name string, filter Filter, han
 		if page == nil {
 			leaving, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 			defer cancel()
-			_, _ = s.retry(leaving, 0, append(settlement, "LEAVE")) // otherwise, the member times out
+			s.leave(leaving, settlement)
 			return err
 		}
 		rejections := s.handle(ctx, page, handler, command{"EGROUP", group, "EXTEND", name, 30_000})
 		settlement = slices.Concat(member, command{"ACK", page.Token}, rejections)
 	}
+}
+
+// release is the option of REJECT that returns an event without a failure.
+type release struct{}
+
+func (release) MarshalBinary() ([]byte, error) { return []byte("RELEASE"), nil }
+
+// leave sends the last poll, with DELAY if the server refuses RELEASE. If that fails too, the member times out.
+func (s *Store) leave(ctx context.Context, settlement command) {
+	settlement = append(settlement, "LEAVE")
+	_, err := s.send(ctx, 0, settlement)
+	if err == nil {
+		return
+	}
+	if strings.Contains(err.Error(), "RELEASE") {
+		for i := range slices.Backward(settlement) {
+			if settlement[i] == (release{}) {
+				settlement = slices.Replace(settlement, i, i+1, "DELAY", 1)
+			}
+		}
+	}
+	_, _ = s.retry(ctx, 0, settlement)
 }
 
 func (s *Store) handle(ctx context.Context, page *Page, handler func(context.Context, Event) error, extension command) (words command) {
@@ -122,7 +145,7 @@ func (s *Store) handle(ctx context.Context, page *Page, handler func(context.Con
 		if chosen := new(rejection); errors.As(err, &chosen) {
 			words = append(words, chosen.option...)
 		} else if ctx.Err() != nil {
-			words = append(words, "DELAY", 1)
+			words = append(words, release{})
 		} else {
 			slog.Warn("sierradb: rejecting an event", "stream", event.Stream, "version", event.Version, "error", err)
 		}
