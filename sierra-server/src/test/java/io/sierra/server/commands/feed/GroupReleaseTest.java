@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.sierra.server.commands.feed.FeedClient.Page;
+import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
@@ -14,7 +15,13 @@ import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests released events, and the delivery limit in a poll, against a single node. */
+/** Tests released events, and the delivery limit in a poll, against real servers. */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 final class GroupReleaseTest {
@@ -190,6 +197,55 @@ final class GroupReleaseTest {
             append("x2");
             assertThat(pushed(member, 1)).containsExactly("x2");
         }
+    }
+
+    @Test
+    void memberThatChangesNodesAndRepeatsPolls_handlesEachEventOnceAndInOrder(@TempDir Path nodes)
+            throws Exception {
+        try (RealCluster cluster = new RealCluster(nodes, 2, 1)) {
+            cluster.startAll();
+            try (FeedClient first = new FeedClient(cluster.connect(0));
+                    FeedClient second = new FeedClient(cluster.connect(1))) {
+                Random random = new Random(1);
+                int events = 90;
+                for (int i = 0; i < events; i++) {
+                    first.append("s" + random.nextInt(9), "E");
+                }
+                Map<String, Integer> handled = new HashMap<>();
+                Page page = a.poll(first, "COUNT", 12, "MAXDELIVERIES", 2, "BLOCK", 10_000);
+                while (handled.values().stream().mapToInt(count -> count).sum() < events) {
+                    List<Object> options = handleSome(page, handled, random);
+                    int polls = !options.isEmpty() && random.nextInt(4) == 0 ? 2 : 1;
+                    Collections.addAll(options, "COUNT", 1 + random.nextInt(12), "BLOCK", 50);
+                    String token = a.token;
+                    FeedClient node = random.nextInt(4) == 0 ? second : first;
+                    for (int i = 0; i < polls; i++) {
+                        a.token = token;
+                        page = a.poll(node, options.toArray());
+                    }
+                    assertThat(group(node).map()).doesNotContainKeys("set_aside", "pauses");
+                }
+                assertThat(page.events()).isEmpty();
+            }
+        }
+    }
+
+    /** Handles a random prefix of each stream, and returns the options that release the rest. */
+    private static List<Object> handleSome(Page page, Map<String, Integer> handled, Random random) {
+        List<Object> options = new ArrayList<>();
+        Set<String> released = new HashSet<>();
+        for (JsonNode event : page.events()) {
+            String stream = event.get("stream_id").asText();
+            if (random.nextInt(3) == 0 && released.add(stream)) {
+                Collections.addAll(options, reject(event, "", "RELEASE"));
+            } else if (!released.contains(stream)) {
+                assertThat(event.get("stream_version").asInt())
+                        .as(stream)
+                        .isEqualTo(handled.getOrDefault(stream, 0));
+                handled.merge(stream, 1, Integer::sum);
+            }
+        }
+        return options;
     }
 
     @Test
