@@ -601,10 +601,12 @@ final class LocalGroupCoordinator {
         Unacknowledged events = member.unacknowledged(group.generation());
         ConsumerGroup next = group;
         List<StreamProgress> streams = member.streamProgress(group.generation());
+        // A rejection or release that has rewound a partition has already reported on the page.
+        Map<Integer, Long> ends = ofRounds(member.rounds(), group, events.ends());
         for (Receipt receipt : member.receipts(group.generation())) {
             int id = receipt.partitionId();
             PartitionState share = next.partitions().get(id);
-            Long end = events.ends().get(id);
+            Long end = ends.get(id);
             if (!stream.options().isOnTrial()) {
                 next =
                         next.advanced(

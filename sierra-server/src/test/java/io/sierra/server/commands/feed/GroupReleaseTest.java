@@ -12,6 +12,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.RandomTestSeeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,6 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests released events, and the delivery limit in a poll, against real servers. */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
@@ -199,14 +203,19 @@ final class GroupReleaseTest {
         }
     }
 
-    @Test
-    void memberThatChangesNodesAndRepeatsPolls_handlesEachEventOnceAndInOrder(@TempDir Path nodes)
-            throws Exception {
+    static LongStream seeds() {
+        return RandomTestSeeds.from(1, 1, 5);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void memberThatChangesNodesAndRepeatsPolls_handlesEachEventOnceAndInOrder(
+            long seed, @TempDir Path nodes) throws Exception {
         try (RealCluster cluster = new RealCluster(nodes, 2, 1)) {
             cluster.startAll();
             try (FeedClient first = new FeedClient(cluster.connect(0));
                     FeedClient second = new FeedClient(cluster.connect(1))) {
-                Random random = new Random(1);
+                Random random = new Random(seed);
                 int events = 90;
                 for (int i = 0; i < events; i++) {
                     first.append("s" + random.nextInt(9), "E");
