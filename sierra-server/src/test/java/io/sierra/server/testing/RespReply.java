@@ -25,7 +25,10 @@ public record RespReply(char type, String text, List<RespReply> elements) {
         return new Parser(frame).next();
     }
 
-    public boolean isNull() {
+    /** Parses a string that holds any number of complete frames. */
+public static List<RespReply> parseAll(String frames) { Parser parser = new Parser(frames); List<RespReply> replies = new ArrayList<>(); while (parser.position < frames.length()) { replies.add(parser.next()); } return replies; }
+
+public boolean isNull() {
         return type == '_' || (type == '$' && text.equals("-1"));
     }
 

@@ -12,8 +12,10 @@ public final class Monitors {
         int holds;
         long notifications;
 
-        void acquire(int count) {
-            if (holds == 0 || !Thread.currentThread().equals(owner)) {
+        boolean isHeld() { return holds > 0 && Thread.currentThread().equals(owner); }
+
+void acquire(int count) {
+            if (holds == 0 ? Scheduler.process().switchesAtLock() : !isHeld()) {
                 Scheduler.await(() -> holds == 0);
             }
             owner = Thread.currentThread();
@@ -42,7 +44,9 @@ public final class Monitors {
         monitor.acquire(holds);
     }
 
-    static void signalAll(Object lock) {
+    static boolean isHeld(Object lock) { return of(lock).isHeld(); }
+
+static void signalAll(Object lock) {
         of(lock).notifications++;
     }
 }

@@ -40,16 +40,16 @@ import java.util.stream.Stream;
  * and the simulated sockets and executors. The client therefore needs no hooks for tests.
  */
 public final class RewritingClassLoader extends ClassLoader {
-    private static final RewritingClassLoader INSTANCE = new RewritingClassLoader();
-    private static final ClassDesc SUBSTITUTES = describe(JdkSubstitutes.class);
-    private static final Map<ClassDesc, ClassDesc> SUBCLASSES =
+    private static final RewritingClassLoader INSTANCE = new RewritingClassLoader(JdkSubstitutes.class);
+private static final RewritingClassLoader FOR_SERVERS = new RewritingClassLoader(JdkSubstitutes.class, ServerSubstitutes.class);
+private static final Map<ClassDesc, ClassDesc> SUBCLASSES =
             Map.of(
                     describe(Socket.class), describe(SimulatedSocket.class),
                     describe(ServerSocket.class), describe(SimulatedServerSocket.class),
                     describe(ThreadPoolExecutor.class), describe(SimulatedExecutor.class),
                     describe(ScheduledThreadPoolExecutor.class), describe(SimulatedExecutor.class));
 
-    private final Map<Call, MethodTypeDesc> substitutes = new HashMap<>();
+    private final Map<Call, DirectMethodHandleDesc> substitutes = new HashMap<>();
     private final ClassFile files =
             ClassFile.of(
                     ClassFile.ClassHierarchyResolverOption.of(
@@ -58,9 +58,11 @@ public final class RewritingClassLoader extends ClassLoader {
     /** A called method. The parameters include the receiver. */
     private record Call(ClassDesc owner, String name, List<ClassDesc> parameters) {}
 
-    private RewritingClassLoader() {
+    private RewritingClassLoader(Class<?>... sources) {
         super(RewritingClassLoader.class.getClassLoader());
-        for (Method method : JdkSubstitutes.class.getMethods()) {
+        Stream.of(sources).forEach(this::addSubstitutes); }
+
+private void addSubstitutes(Class<?> source) { for (Method method : source.getMethods()) {
             JdkSubstitutes.Replaces replaced = method.getAnnotation(JdkSubstitutes.Replaces.class);
             if (replaced != null) {
                 List<ClassDesc> parameters =
@@ -69,7 +71,7 @@ public final class RewritingClassLoader extends ClassLoader {
                                 .toList();
                 substitutes.put(
                         new Call(describe(replaced.value()), method.getName(), parameters),
-                        MethodTypeDesc.of(describe(method.getReturnType()), parameters));
+                        MethodHandleDesc.ofMethod(DirectMethodHandleDesc.Kind.STATIC, describe(source), method.getName(), MethodTypeDesc.of(describe(method.getReturnType()), parameters)));
             }
         }
     }
@@ -79,7 +81,10 @@ public final class RewritingClassLoader extends ClassLoader {
         return INSTANCE.loadClass(type.getName());
     }
 
-    @Override
+    /** Like {@link #copyOf}, for code that runs servers and needs {@link ServerSubstitutes}. */
+public static Class<?> serverCopyOf(Class<?> type) throws ClassNotFoundException { return FOR_SERVERS.loadClass(type.getName()); }
+
+@Override
     protected synchronized Class<?> loadClass(String name, boolean resolve)
             throws ClassNotFoundException {
         if (!name.startsWith("io.sierra.") || name.startsWith(getClass().getPackageName())) {
@@ -161,9 +166,9 @@ public final class RewritingClassLoader extends ClassLoader {
                 call.opcode() == Opcode.INVOKESTATIC
                         ? call.typeSymbol()
                         : call.typeSymbol().insertParameterTypes(0, owner);
-        MethodTypeDesc substitute = substitutes.get(new Call(owner, name, type.parameterList()));
+        DirectMethodHandleDesc substitute = substitutes.get(new Call(owner, name, type.parameterList()));
         if (substitute != null) {
-            out.invokestatic(SUBSTITUTES, name, substitute);
+            out.invokestatic(substitute.owner(), name, substitute.invocationType());
         } else if (name.equals(ConstantDescs.INIT_NAME)) {
             out.invokespecial(subclassOf(owner), name, call.typeSymbol());
         } else {
@@ -173,19 +178,14 @@ public final class RewritingClassLoader extends ClassLoader {
 
     private ConstantDesc rewriteMethodReference(ConstantDesc argument) {
         if (argument instanceof DirectMethodHandleDesc method) {
-            MethodTypeDesc substitute =
+            DirectMethodHandleDesc substitute =
                     substitutes.get(
                             new Call(
                                     method.owner(),
                                     method.methodName(),
                                     method.invocationType().parameterList()));
             if (substitute != null) {
-                return MethodHandleDesc.ofMethod(
-                        DirectMethodHandleDesc.Kind.STATIC,
-                        SUBSTITUTES,
-                        method.methodName(),
-                        substitute);
-            }
+                return substitute;}
         }
         return argument;
     }

@@ -1,5 +1,8 @@
 package io.sierra.client.test.runtime;
 
+import java.time.Duration;
+import java.util.concurrent.Delayed;
+import java.util.concurrent.CompletableFuture;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -12,7 +15,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Replaces the JDK's thread pools. Scheduled tasks have no futures, as the client uses none. */
+/** Replaces the JDK's thread pools. The future of a scheduled task only serves to cancel the task. */
 public final class SimulatedExecutor extends ScheduledThreadPoolExecutor {
     /** Periodic tasks run late, or idle timers would take most of a run's time. */
     private static final long MIN_PERIOD_MILLIS = 250;
@@ -26,7 +29,16 @@ public final class SimulatedExecutor extends ScheduledThreadPoolExecutor {
 
     private record Job(long dueNanos, long number, Runnable task) {}
 
-    SimulatedExecutor(int threads) {
+    private static final class Timer extends CompletableFuture<Void> implements ScheduledFuture<Void> {
+private final long dueNanos;
+
+Timer(long dueNanos) { this.dueNanos = dueNanos; }
+
+@Override public long getDelay(TimeUnit unit) { return unit.convert(Duration.ofNanos(dueNanos - Scheduler.nowNanos())); }
+
+@Override public int compareTo(Delayed other) { return Long.compare(getDelay(TimeUnit.NANOSECONDS), other.getDelay(TimeUnit.NANOSECONDS)); } }
+
+SimulatedExecutor(int threads) {
         super(threads);
     }
 
@@ -50,13 +62,12 @@ public final class SimulatedExecutor extends ScheduledThreadPoolExecutor {
     }
 
     @Override
-    public @Nullable ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-        add(task, unit.toNanos(delay));
-        return null;
+    public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
+        Timer timer = new Timer(Scheduler.nowNanos() + unit.toNanos(delay)); add(() -> { if (timer.complete(null)) { task.run(); } }, unit.toNanos(delay)); return timer;
     }
 
     @Override
-    public @Nullable ScheduledFuture<?> scheduleWithFixedDelay(
+    public ScheduledFuture<?> scheduleWithFixedDelay(
             Runnable task, long firstDelay, long delay, TimeUnit unit) {
         Runnable repeating =
                 () -> {
@@ -97,7 +108,9 @@ public final class SimulatedExecutor extends ScheduledThreadPoolExecutor {
         workers--;
     }
 
-    @Override
+    boolean isIdle() { return workers == 0; }
+
+@Override
     public void shutdown() {
         jobs.removeIf(job -> job.dueNanos() > Scheduler.nowNanos());
         super.shutdown();

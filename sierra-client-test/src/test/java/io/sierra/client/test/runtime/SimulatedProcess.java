@@ -21,7 +21,10 @@ public final class SimulatedProcess {
     /** The probability that a file or database operation fails, before or after its effect. */
     public double storageFailureRate;
 
-    /** Receives the log messages instead of the JDK's logger. */
+    /** Another thread may run before one in this many acquisitions of a free lock. */
+public int locksPerSwitch = 1;
+
+/** Receives the log messages instead of the JDK's logger. */
     public @Nullable BiConsumer<System.Logger.Level, String> log;
 
     final long clockOffsetNanos;
@@ -65,7 +68,9 @@ public final class SimulatedProcess {
         return Math.max(timeoutNanos, TimeUnit.MILLISECONDS.toNanos(minTimeoutMillis));
     }
 
-    boolean storageFails() {
+    public boolean storageFails() {
         return Scheduler.random().nextDouble() < storageFailureRate;
     }
+
+boolean switchesAtLock() { return locksPerSwitch == 1 || Scheduler.random().nextInt(locksPerSwitch) == 0; }
 }

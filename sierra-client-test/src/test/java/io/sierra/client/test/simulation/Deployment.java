@@ -1,5 +1,6 @@
 package io.sierra.client.test.simulation;
 
+import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.test.runtime.Scheduler;
 import java.util.List;
 import java.util.Map;

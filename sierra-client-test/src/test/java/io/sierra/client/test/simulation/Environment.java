@@ -1,5 +1,6 @@
 package io.sierra.client.test.simulation;
 
+import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.SierraClient;
 import io.sierra.client.test.InMemoryNode;
 import io.sierra.client.test.TestDatabases;

@@ -1,5 +1,6 @@
 package io.sierra.client.test.simulation;
 
+import io.sierra.client.test.runtime.Choices;
 import java.sql.SQLException;
 import java.util.List;
 

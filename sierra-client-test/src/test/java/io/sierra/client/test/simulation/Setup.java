@@ -1,5 +1,6 @@
 package io.sierra.client.test.simulation;
 
+import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.MissedEvents;
 import java.util.EnumSet;
 import java.util.List;

@@ -1,0 +1,78 @@
+package io.sierra.client.test.groups;
+
+import io.sierra.client.test.runtime.SimulatedProcess;
+import io.sierra.client.test.runtime.Choices;
+import io.sierra.server.groups.Groups;
+import java.time.Duration;
+import java.util.function.Supplier;
+import java.util.List;
+import io.sierra.server.internal.StateBudget;
+import io.sierra.client.test.runtime.Scheduler;
+import io.sierra.server.internal.ConsumerClock;
+import io.sierra.server.connection.EmbeddedFrontEnd;
+import io.sierra.cluster.ClusterStatus;
+import java.util.concurrent.CompletableFuture;
+import java.util.ArrayList;
+/** One process of a node: the real commands, subscriptions and groups on a {@link SimulatedNode}. */
+final class Server {
+    private static final int PROTOCOL = Integer.MAX_VALUE;
+
+    final int index;
+    final SimulatedProcess process = new SimulatedProcess(Scheduler.random().nextLong());
+    private final long startMillis = System.currentTimeMillis();
+    private final SimulatedEventLoop eventLoop = new SimulatedEventLoop();
+    private final List<SimulatedChannel> channels = new ArrayList<>();
+    private final CompletableFuture<Services> services = new CompletableFuture<>();
+    private boolean isRunning = true;
+
+    private record Services(Groups groups, EmbeddedFrontEnd frontEnd) {}
+
+    /** The simulated clock of the process, whose time of day is wrong by a fixed amount. */
+    private record SkewedClock(long skewMillis) implements ConsumerClock {
+        @Override public long nanoTime() { return System.nanoTime(); }
+
+        @Override public long millis() { return System.currentTimeMillis() + skewMillis; }
+
+        @Override public void sleep(Duration duration) { Scheduler.sleep(duration.toMillis()); }
+    }
+
+    Server(int index, Setup setup, SharedLog log, Supplier<ClusterStatus> cluster) {
+        this.index = index;
+        process.locksPerSwitch = setup.locksPerSwitch();
+        process.start(() -> {
+            Groups groups = new Groups(new SimulatedNode(log, setup.latencyMillis(), cluster), Duration.ofMillis(setup.timeoutMillis()), new StateBudget(Long.MAX_VALUE), new SkewedClock(Choices.between(0, setup.skewMillis())));
+            services.complete(new Services(groups, new EmbeddedFrontEnd(groups, eventLoop)));
+            eventLoop.run();
+        });
+    }
+
+    void accept(SimulatedChannel channel) {
+        services.join().frontEnd().serve(channel);
+        channels.add(channel);
+        var _ = eventLoop.register(channel);
+    }
+
+    boolean isRunning() { return isRunning; }
+
+    ClusterStatus.Member status(boolean isUp) {
+        return new ClusterStatus.Member(index, isUp, startMillis, /* address= */ "", /* clientAddress= */ "", /* version= */ "dev", /* usableBytes= */ 0, /* totalBytes= */ 0, /* wantedNodes= */ 0, /* wantedCopies= */ 0, PROTOCOL);
+    }
+
+    /** Closes the connections, and lets the groups store their checkpoints. */
+    void shutDown() {
+        isRunning = false;
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        process.start(() -> {
+            for (SimulatedChannel channel : channels) { var _ = channel.close(); }
+            Scheduler.sleep(500);
+            services.join().groups().close();
+            done.complete(null);
+        });
+        done.join();
+        crash();
+    }
+
+    void crash() { var _ = services.join(); isRunning = false; process.crash(); }
+
+    @Override public String toString() { return "node " + index; }
+}
