@@ -1,5 +1,6 @@
 package io.sierra.server.streams;
 
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.subscription.LongPoll;
 import io.sierra.cluster.subscription.PollListener;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BlockedConsumerQueue {
     private final Node node;
+private final ConsumerClock clock;
     private final StreamGroupBudget memory;
     private final Runnable wake;
     private final List<Waiter> waiters = new ArrayList<>();
@@ -35,7 +37,8 @@ final class BlockedConsumerQueue {
     private long quietUntilMillis;
 
     /** Creates a queue that calls {@code wake}, from any thread, when entries may be available. */
-    BlockedConsumerQueue(Node node, StreamGroupBudget memory, Runnable wake) {
+    BlockedConsumerQueue(Node node, StreamGroupBudget memory, Runnable wake, ConsumerClock clock) {
+this.clock = clock;
         this.memory = memory;
         this.node = node;
         this.wake = wake;
@@ -74,7 +77,7 @@ final class BlockedConsumerQueue {
         NewEventListener current = watch;
         if (current == null
                 || current.end.isDone()
-                || readyMillis <= System.currentTimeMillis() + GroupCallBatcher.TICK_MILLIS) {
+                || readyMillis <= clock.millis() + GroupCallBatcher.TICK_MILLIS) {
             return false;
         }
         if (waiters.size() > 2 * keptWaiters) {

@@ -18,9 +18,9 @@ final class EmptyStreamSearch {
     private final Node node;
     private final Map<StreamId, GroupCallBatcher> queues;
     private final Take take;
-    private final long nowMillis = System.currentTimeMillis();
+    private final long nowMillis;
 
-    EmptyStreamSearch(Node node, Map<StreamId, GroupCallBatcher> queues, Take take) {
+    EmptyStreamSearch(Node node, Map<StreamId, GroupCallBatcher> queues, Take take, long nowMillis) { this.nowMillis = nowMillis;
         this.node = node;
         this.queues = queues;
         this.take = take;

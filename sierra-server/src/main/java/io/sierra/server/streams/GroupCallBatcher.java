@@ -1,5 +1,6 @@
 package io.sierra.server.streams;
 
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
@@ -46,6 +47,7 @@ final class GroupCallBatcher {
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final Node node;
+private final ConsumerClock clock;
     private final StreamId id;
     private final long maxDeliveries;
     private final long maxPending;
@@ -64,12 +66,12 @@ final class GroupCallBatcher {
     private @Nullable StoredGroups groups;
     private @Nullable DrainedGroup drained;
     private long waitMillis = TICK_MILLIS;
-    private long usedNanos = System.nanoTime();
+    private long usedNanos;
     private boolean isClosed;
     private boolean isRetired;
 
     /** When a client last needed the groups. Other threads read this as a hint for eviction. */
-    private long calledNanos = usedNanos - RECENT_NANOS;
+    private long calledNanos;
 
     /** True if the next batch must see all committed events, as they may have freed memory. */
     private boolean mustAskLeader;
@@ -94,14 +96,15 @@ final class GroupCallBatcher {
 
     /** Takes over a reservation of {@link StateSizes#STREAM_BYTES}, until {@link #tryRetire}. */
     GroupCallBatcher(
-            Node node, StreamId id, long maxDeliveries, long maxPending, StreamGroupBudget shared) {
+            Node node, StreamId id, long maxDeliveries, long maxPending, StreamGroupBudget shared, ConsumerClock clock) {
+this.clock = clock;this.usedNanos = clock.nanoTime(); this.calledNanos = usedNanos - RECENT_NANOS;
         this.shared = shared;
         this.memory = new StreamMemory(shared, id);
         this.node = node;
         this.id = id;
         this.maxDeliveries = maxDeliveries;
         this.maxPending = maxPending;
-        this.blocked = new BlockedConsumerQueue(node, shared, () -> inbox.add(() -> {}));
+        this.blocked = new BlockedConsumerQueue(node, shared, () -> inbox.add(() -> {}), clock);
     }
 
     // ---- Any thread
@@ -179,7 +182,7 @@ final class GroupCallBatcher {
             if (known == null || !known.covers(take) || !known.isCurrent(node)) {
                 known = findDrained(take, nowMillis);
             }
-            usedNanos = System.nanoTime();
+            usedNanos = clock.nanoTime();
             calledNanos = usedNanos;
             return known != null
                     && isLatest.test(known.partitionId())
@@ -240,7 +243,7 @@ final class GroupCallBatcher {
             if (loaded != null) {
                 if ((purpose == Purpose.DELIVER || purpose == Purpose.CREATE)
                         && memory.isLarge(loaded.sizeBytes())
-                        && System.nanoTime() - calledNanos < RECENT_NANOS) {
+                        && clock.nanoTime() - calledNanos < RECENT_NANOS) {
                     return false; // streams that evict each other in turn would do little else
                 }
                 loaded.unload();
@@ -317,7 +320,7 @@ final class GroupCallBatcher {
 
     boolean isIdle() {
         boolean isNeeded =
-                groups != null && !isClosed && System.nanoTime() - usedNanos < IDLE_TIMEOUT_NANOS;
+                groups != null && !isClosed && clock.nanoTime() - usedNanos < IDLE_TIMEOUT_NANOS;
         return !isNeeded && !hasWork() && blocked.isEmpty();
     }
 
@@ -329,7 +332,7 @@ final class GroupCallBatcher {
             return;
         }
         if (!calls.isEmpty() || !blocked.isEmpty()) {
-            usedNanos = System.nanoTime();
+            usedNanos = clock.nanoTime();
         }
         List<GroupCall> taken = calls;
         calls = new ArrayList<>();
@@ -369,7 +372,7 @@ final class GroupCallBatcher {
             return false;
         }
         blocked.removeFinished();
-        long quietMillis = blocked.quietMillis(System.currentTimeMillis());
+        long quietMillis = blocked.quietMillis(clock.millis());
         if (quietMillis > 0) {
             waitMillis = Math.min(quietMillis, TICK_MILLIS);
         }
@@ -408,7 +411,7 @@ final class GroupCallBatcher {
         if (isCalled) {
             calledNanos = usedNanos;
         }
-        boolean mayEvict = isCalled || blocked.quietMillis(System.currentTimeMillis()) <= 0;
+        boolean mayEvict = isCalled || blocked.quietMillis(clock.millis()) <= 0;
         StoredGroups loaded;
         try {
             loaded = load(isLatest, mayEvict);
@@ -446,7 +449,7 @@ final class GroupCallBatcher {
     private StoredGroups load(boolean asksLeader, boolean mayEvict) throws IOException {
         StoredGroups loaded = groups;
         if (loaded == null) {
-            loaded = new StoredGroups(node, id, maxDeliveries, maxPending, memory);
+            loaded = new StoredGroups(node, id, maxDeliveries, maxPending, memory, clock);
             groups = loaded;
         }
         if (asksLeader) {

@@ -22,14 +22,14 @@ final class GroupLogReset {
     private GroupLogReset() {}
 
     /** Blocks until the deletion is committed. Returns false if the stream does not exist. */
-    static boolean run(Node node, StreamId id) throws IOException {
+    static boolean run(Node node, StreamId id, long nowMillis) throws IOException {
         StoredStream stream = StoredStream.find(node, id);
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             stream.refreshFromLeader();
             if (stream.logEnd() == 0) {
                 return stream.exists();
             }
-            if (!(BlockingAppend.to(node, appendOf(stream))
+            if (!(BlockingAppend.to(node, appendOf(stream, nowMillis))
                     instanceof AppendResult.Refused(var failure))) {
                 return true;
             }
@@ -46,10 +46,10 @@ final class GroupLogReset {
      * Another node may be about to append a snapshot of the log so far. The empty batch makes the
      * empty snapshot cover more of the log than that one, so every node prefers it.
      */
-    private static Command.AppendMany appendOf(StoredStream stream) {
+    private static Command.AppendMany appendOf(StoredStream stream, long nowMillis) {
         long end = stream.logEnd();
         byte[] batch =
-                new RequestBatch(System.currentTimeMillis(), /* maxDeliveries= */ 0, List.of())
+                new RequestBatch(nowMillis, /* maxDeliveries= */ 0, List.of())
                         .encode();
         byte[] snapshot = new GroupsSnapshot(end + 1, new GroupStateMachine()).encode();
         return new Command.AppendMany(

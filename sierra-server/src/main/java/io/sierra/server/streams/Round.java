@@ -19,7 +19,7 @@ import java.util.Set;
  */
 public final class Round {
     private final StoredGroups groups;
-    private final long nowMillis = System.currentTimeMillis();
+    private final long nowMillis;
     private final Map<String, Limit> demand = new LinkedHashMap<>();
     private final Set<String> claimed = new HashSet<>();
 
@@ -33,7 +33,7 @@ public final class Round {
     private long addedBytes;
 
     Round(StoredGroups groups) {
-        this.groups = groups;
+        this.groups = groups; this.nowMillis = groups.clock().millis();
     }
 
     public StoredGroups groups() {

@@ -1,5 +1,7 @@
 package io.sierra.server.streams;
 
+import io.sierra.protocol.internal.Internal;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.id.EventId;
@@ -39,6 +41,7 @@ public final class StoredGroups {
     private final StreamMemory memory;
     private final long maxDeliveries;
     private final long maxPending;
+private final ConsumerClock clock;
 
     private RequestLogReplayer reader;
     private boolean isLoaded;
@@ -56,8 +59,7 @@ public final class StoredGroups {
     private record StoredSnapshot(long end, long atNanos) {}
 
     /** Locates the stream. The groups are empty until {@link #catchUp} has loaded them. */
-    StoredGroups(Node node, StreamId id, long maxDeliveries, long maxPending, StreamMemory memory)
-            throws IOException {
+    StoredGroups(Node node, StreamId id, long maxDeliveries, long maxPending, StreamMemory memory, ConsumerClock clock) throws IOException { this.clock = clock;
         this.stream = StoredStream.find(node, id);
         this.log = new StoredRequestLog(node, stream, memory);
         this.memory = memory;
@@ -66,7 +68,9 @@ public final class StoredGroups {
         this.maxPending = maxPending;
     }
 
-    public StoredStream stream() {
+    @Internal public ConsumerClock clock() { return clock; }
+
+public StoredStream stream() {
         return stream;
     }
 
@@ -206,7 +210,7 @@ public final class StoredGroups {
         try {
             var _ =
                     store(
-                            System.currentTimeMillis(),
+                            clock.millis(),
                             List.of(new GroupRequest.Drop(group, deleted)));
         } catch (RefusedException e) { // the other entries must still reach their consumer
             LOG.debug(
@@ -248,7 +252,7 @@ public final class StoredGroups {
                 storeSnapshot();
             }
             if (!untrimmed.isEmpty()
-                    && System.nanoTime() - untrimmed.getFirst().atNanos() > TRIM_DELAY_NANOS) {
+                    && clock.nanoTime() - untrimmed.getFirst().atNanos() > TRIM_DELAY_NANOS) {
                 log.trim(untrimmed.removeFirst().end());
             }
         } catch (IOException | RefusedException e) {
@@ -263,7 +267,7 @@ public final class StoredGroups {
             if (untrimmed.size() > 1) {
                 untrimmed.removeLast(); // one tombstone covers many snapshots
             }
-            untrimmed.addLast(new StoredSnapshot(end, System.nanoTime()));
+            untrimmed.addLast(new StoredSnapshot(end, clock.nanoTime()));
         }
     }
 

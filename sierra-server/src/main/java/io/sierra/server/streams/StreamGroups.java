@@ -1,5 +1,6 @@
 package io.sierra.server.streams;
 
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.membership.Capability;
@@ -46,6 +47,7 @@ public final class StreamGroups implements AutoCloseable {
     private static final long BUDGET_BYTES_PER_PENDING = 512;
 
     private final Node node;
+private final ConsumerClock clock;
     private final long maxDeliveries;
     private final long maxPending;
     private final StreamGroupBudget memory;
@@ -70,12 +72,13 @@ public final class StreamGroups implements AutoCloseable {
      * @param memoryBytes the node's memory limit, which determines the budget for group state
      */
     public StreamGroups(Node node, long maxDeliveries, long memoryBytes) {
-        this(node, maxDeliveries, new StateBudget(memoryBytes));
+        this(node, maxDeliveries, new StateBudget(memoryBytes), ConsumerClock.SYSTEM);
     }
 
     /** Creates a service whose state shares a budget with other state. */
     @Internal
-    public StreamGroups(Node node, long maxDeliveries, StateBudget budget) {
+    public StreamGroups(Node node, long maxDeliveries, StateBudget budget, ConsumerClock clock) {
+this.clock = clock;
         this.node = node;
         this.maxDeliveries = maxDeliveries;
         this.maxPending = Math.ceilDiv(budget.limitBytes(), BUDGET_BYTES_PER_PENDING);
@@ -109,7 +112,7 @@ public final class StreamGroups implements AutoCloseable {
      * a {@linkplain #submit call} can determine the state of the other streams.
      */
     public BitSet findEmpty(List<StreamId> streams, GroupRequest.Take take) {
-        return new EmptyStreamSearch(node, queues, take).in(streams);
+        return new EmptyStreamSearch(node, queues, take, clock.millis()).in(streams);
     }
 
     /** Adds a blocked consumer to the end of a stream's wait queue. */
@@ -167,7 +170,7 @@ public final class StreamGroups implements AutoCloseable {
 
     private GroupCallBatcher begin(StreamId stream) {
         GroupCallBatcher queue =
-                new GroupCallBatcher(node, stream, maxDeliveries, maxPending, memory);
+                new GroupCallBatcher(node, stream, maxDeliveries, maxPending, memory, clock);
         threads.execute(() -> run(queue));
         return queue;
     }
@@ -205,7 +208,7 @@ public final class StreamGroups implements AutoCloseable {
     /** Evicts the least recently used streams. */
     private void evictDownTo(long usedBytes, Purpose purpose) {
         record Candidate(GroupCallBatcher queue, long idleNanos) {}
-        long nowNanos = System.nanoTime();
+        long nowNanos = clock.nanoTime();
         List<Candidate> candidates =
                 queues.values().stream()
                         .map(queue -> new Candidate(queue, nowNanos - queue.calledNanos()))
@@ -232,7 +235,7 @@ public final class StreamGroups implements AutoCloseable {
      * @return false if the stream does not exist
      */
     public boolean destroyAll(StreamId stream) throws IOException {
-        boolean exists = GroupLogReset.run(node, stream);
+        boolean exists = GroupLogReset.run(node, stream, clock.millis());
         try {
             var _ = ask(stream, _ -> true); // frees the memory of the loaded groups
         } catch (RefusedException e) {

@@ -1,5 +1,6 @@
 package io.sierra.server.streams;
 
+import io.sierra.server.internal.ConsumerClock;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.BlockingAppend;
@@ -32,7 +33,7 @@ final class StreamGroupsTest {
 
     private final FakeNode node = new FakeNode();
     private final StateBudget budget = new StateBudget(32 << 20);
-    private final StreamGroups groups = new StreamGroups(node, /* maxDeliveries= */ 0, budget);
+    private final StreamGroups groups = new StreamGroups(node, /* maxDeliveries= */ 0, budget, ConsumerClock.SYSTEM);
 
     /** A call that stores its request, if it has one. */
     private record Call(@Nullable GroupRequest request, CompletableFuture<String> reply)

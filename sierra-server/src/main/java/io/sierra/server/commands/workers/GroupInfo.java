@@ -49,7 +49,7 @@ public final class GroupInfo {
         group.consumers()
                 .keySet()
                 .forEach(new ReplyLimit(groups, "delete unused consumers")::addRow);
-        long nowMillis = System.currentTimeMillis();
+        long nowMillis = groups.clock().millis();
         out.arrayHeader(group.consumers().size());
         for (Consumer consumer : group.consumers().values()) {
             long active = consumer.activeMillis();
