@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 public final class SimulationLauncher {
     private static final String USAGE =
             """
-            usage: bin/simulate [--expiry | --cluster | --protocol | --transfer | --processors]
+            usage: bin/simulate [--expiry | --cluster | --protocol | --transfer | --processors | --groups]
                                 [--seeds FROM..TO | --for DURATION] [--threads N]
-                   bin/simulate [--expiry | --cluster | --protocol | --transfer | --processors]
+                   bin/simulate [--expiry | --cluster | --protocol | --transfer | --processors | --groups]
                                 --seed N [--trace]
 
             Runs a store on a simulated disk that fails, fills up, corrupts data and loses power.
@@ -30,6 +30,7 @@ public final class SimulationLauncher {
               --protocol        instead, the replicas of one partition with logs in memory
               --transfer        instead, export and import between servers that trim and erase
               --processors      instead, instances of a Java processor that pause, fail and crash
+              --groups          instead, a consumer group with deployments, outages and poison events
               --scale           instead, count the messages of 10, 30 and 100 nodes; has no seeds
               --seeds FROM..TO  these seeds, both included (default 0..9999)
               --for DURATION    random seeds for so long: 90s, 10m, 2h

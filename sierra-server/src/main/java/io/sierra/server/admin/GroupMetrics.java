@@ -39,13 +39,13 @@ final class GroupMetrics {
     private final Map<Labels, Double> hangs = new TreeMap<>();
 
     private final Map<Labels, Double> timeouts = new TreeMap<>();
-    private final long nowMillis = System.currentTimeMillis();
+    private final long nowMillis;
 
-    private GroupMetrics() {}
+    private GroupMetrics(long nowMillis) { this.nowMillis = nowMillis; }
 
     static void addTo(MetricFamilyBuilder out, Groups groups, Node node) {
         boolean isLagKnown = PartitionEnds.areKnown(node);
-        GroupMetrics all = new GroupMetrics();
+        GroupMetrics all = new GroupMetrics(groups.clock().millis());
         try {
             groups.forEachNearbyWithCounts(all::add);
         } catch (IOException | RuntimeException e) {
