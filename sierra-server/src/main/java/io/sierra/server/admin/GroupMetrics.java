@@ -41,7 +41,9 @@ final class GroupMetrics {
     private final Map<Labels, Double> timeouts = new TreeMap<>();
     private final long nowMillis;
 
-    private GroupMetrics(long nowMillis) { this.nowMillis = nowMillis; }
+    private GroupMetrics(long nowMillis) {
+        this.nowMillis = nowMillis;
+    }
 
     static void addTo(MetricFamilyBuilder out, Groups groups, Node node) {
         boolean isLagKnown = PartitionEnds.areKnown(node);

@@ -111,7 +111,9 @@ public final class Commands implements RequestHandler.Factory {
         this.facts = facts;
         this.info = info;
         this.groups = groups;
-        this.streamGroups = new StreamGroups(groups.node(), options.maxDeliveries(), stateBudget, groups.clock());
+        this.streamGroups =
+                new StreamGroups(
+                        groups.node(), options.maxDeliveries(), stateBudget, groups.clock());
         this.retention = new Retention(groups.node(), streamGroups, retentionOptions);
         for (CommandSpec spec : table.all()) {
             CommandEntry entry = CommandEntry.of(entries.size(), spec);

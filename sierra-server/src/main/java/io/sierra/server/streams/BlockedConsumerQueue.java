@@ -1,11 +1,11 @@
 package io.sierra.server.streams;
 
-import io.sierra.server.internal.ConsumerClock;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.subscription.LongPoll;
 import io.sierra.cluster.subscription.PollListener;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.read.EventView;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BlockedConsumerQueue {
     private final Node node;
-private final ConsumerClock clock;
+    private final ConsumerClock clock;
     private final StreamGroupBudget memory;
     private final Runnable wake;
     private final List<Waiter> waiters = new ArrayList<>();
@@ -38,7 +38,7 @@ private final ConsumerClock clock;
 
     /** Creates a queue that calls {@code wake}, from any thread, when entries may be available. */
     BlockedConsumerQueue(Node node, StreamGroupBudget memory, Runnable wake, ConsumerClock clock) {
-this.clock = clock;
+        this.clock = clock;
         this.memory = memory;
         this.node = node;
         this.wake = wake;

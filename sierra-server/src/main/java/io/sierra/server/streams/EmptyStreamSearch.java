@@ -20,7 +20,9 @@ final class EmptyStreamSearch {
     private final Take take;
     private final long nowMillis;
 
-    EmptyStreamSearch(Node node, Map<StreamId, GroupCallBatcher> queues, Take take, long nowMillis) { this.nowMillis = nowMillis;
+    EmptyStreamSearch(
+            Node node, Map<StreamId, GroupCallBatcher> queues, Take take, long nowMillis) {
+        this.nowMillis = nowMillis;
         this.node = node;
         this.queues = queues;
         this.take = take;

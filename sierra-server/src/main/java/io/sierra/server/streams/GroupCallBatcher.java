@@ -1,10 +1,10 @@
 package io.sierra.server.streams;
 
-import io.sierra.server.internal.ConsumerClock;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.connection.RefusedException;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.ReadFailures;
 import io.sierra.server.streams.GroupRequest.Take;
@@ -47,7 +47,7 @@ final class GroupCallBatcher {
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final Node node;
-private final ConsumerClock clock;
+    private final ConsumerClock clock;
     private final StreamId id;
     private final long maxDeliveries;
     private final long maxPending;
@@ -96,8 +96,15 @@ private final ConsumerClock clock;
 
     /** Takes over a reservation of {@link StateSizes#STREAM_BYTES}, until {@link #tryRetire}. */
     GroupCallBatcher(
-            Node node, StreamId id, long maxDeliveries, long maxPending, StreamGroupBudget shared, ConsumerClock clock) {
-this.clock = clock;this.usedNanos = clock.nanoTime(); this.calledNanos = usedNanos - RECENT_NANOS;
+            Node node,
+            StreamId id,
+            long maxDeliveries,
+            long maxPending,
+            StreamGroupBudget shared,
+            ConsumerClock clock) {
+        this.clock = clock;
+        this.usedNanos = clock.nanoTime();
+        this.calledNanos = usedNanos - RECENT_NANOS;
         this.shared = shared;
         this.memory = new StreamMemory(shared, id);
         this.node = node;

@@ -48,9 +48,7 @@ final class GroupLogReset {
      */
     private static Command.AppendMany appendOf(StoredStream stream, long nowMillis) {
         long end = stream.logEnd();
-        byte[] batch =
-                new RequestBatch(nowMillis, /* maxDeliveries= */ 0, List.of())
-                        .encode();
+        byte[] batch = new RequestBatch(nowMillis, /* maxDeliveries= */ 0, List.of()).encode();
         byte[] snapshot = new GroupsSnapshot(end + 1, new GroupStateMachine()).encode();
         return new Command.AppendMany(
                 stream.key(),

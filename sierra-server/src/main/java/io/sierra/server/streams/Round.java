@@ -33,7 +33,8 @@ public final class Round {
     private long addedBytes;
 
     Round(StoredGroups groups) {
-        this.groups = groups; this.nowMillis = groups.clock().millis();
+        this.groups = groups;
+        this.nowMillis = groups.clock().millis();
     }
 
     public StoredGroups groups() {

@@ -1,12 +1,12 @@
 package io.sierra.server.streams;
 
-import io.sierra.protocol.internal.Internal;
-import io.sierra.server.internal.ConsumerClock;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.connection.RefusedException;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.streams.StreamGroup.Consumer;
 import java.io.IOException;
 import java.security.MessageDigest;
@@ -41,7 +41,7 @@ public final class StoredGroups {
     private final StreamMemory memory;
     private final long maxDeliveries;
     private final long maxPending;
-private final ConsumerClock clock;
+    private final ConsumerClock clock;
 
     private RequestLogReplayer reader;
     private boolean isLoaded;
@@ -59,7 +59,15 @@ private final ConsumerClock clock;
     private record StoredSnapshot(long end, long atNanos) {}
 
     /** Locates the stream. The groups are empty until {@link #catchUp} has loaded them. */
-    StoredGroups(Node node, StreamId id, long maxDeliveries, long maxPending, StreamMemory memory, ConsumerClock clock) throws IOException { this.clock = clock;
+    StoredGroups(
+            Node node,
+            StreamId id,
+            long maxDeliveries,
+            long maxPending,
+            StreamMemory memory,
+            ConsumerClock clock)
+            throws IOException {
+        this.clock = clock;
         this.stream = StoredStream.find(node, id);
         this.log = new StoredRequestLog(node, stream, memory);
         this.memory = memory;
@@ -68,9 +76,12 @@ private final ConsumerClock clock;
         this.maxPending = maxPending;
     }
 
-    @Internal public ConsumerClock clock() { return clock; }
+    @Internal
+    public ConsumerClock clock() {
+        return clock;
+    }
 
-public StoredStream stream() {
+    public StoredStream stream() {
         return stream;
     }
 
@@ -208,10 +219,7 @@ public StoredStream stream() {
             return;
         }
         try {
-            var _ =
-                    store(
-                            clock.millis(),
-                            List.of(new GroupRequest.Drop(group, deleted)));
+            var _ = store(clock.millis(), List.of(new GroupRequest.Drop(group, deleted)));
         } catch (RefusedException e) { // the other entries must still reach their consumer
             LOG.debug(
                     "cannot remove the deleted entries of {} from the pending list, will retry at"

@@ -1,6 +1,5 @@
 package io.sierra.server.streams;
 
-import io.sierra.server.internal.ConsumerClock;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.membership.Capability;
@@ -10,6 +9,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.connection.RefusedException;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.internal.StateBudget;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.streams.StreamGroupBudget.Purpose;
@@ -47,7 +47,7 @@ public final class StreamGroups implements AutoCloseable {
     private static final long BUDGET_BYTES_PER_PENDING = 512;
 
     private final Node node;
-private final ConsumerClock clock;
+    private final ConsumerClock clock;
     private final long maxDeliveries;
     private final long maxPending;
     private final StreamGroupBudget memory;
@@ -78,7 +78,7 @@ private final ConsumerClock clock;
     /** Creates a service whose state shares a budget with other state. */
     @Internal
     public StreamGroups(Node node, long maxDeliveries, StateBudget budget, ConsumerClock clock) {
-this.clock = clock;
+        this.clock = clock;
         this.node = node;
         this.maxDeliveries = maxDeliveries;
         this.maxPending = Math.ceilDiv(budget.limitBytes(), BUDGET_BYTES_PER_PENDING);

@@ -1,25 +1,28 @@
 package io.sierra.server.connection;
 
-import io.netty.channel.WriteBufferWaterMark;
-import io.netty.channel.EventLoop;
-import io.sierra.server.access.AccessOptions;
-import io.sierra.server.info.ServerMetrics;
-import io.sierra.server.commands.Commands;
-import io.sierra.server.spec.CommandTable;
-import io.sierra.server.groups.Groups;
-import io.sierra.cluster.Node;
-import io.netty.buffer.UnpooledByteBufAllocator;
-import java.net.InetSocketAddress;
-import io.netty.channel.Channel;
-import io.sierra.server.access.Access;
 import io.netty.buffer.ByteBufAllocator;
-import java.io.IOException;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+import io.netty.channel.WriteBufferWaterMark;
+import io.sierra.cluster.Node;
+import io.sierra.server.access.Access;
+import io.sierra.server.access.AccessOptions;
+import io.sierra.server.commands.Commands;
+import io.sierra.server.groups.Groups;
 import io.sierra.server.info.InfoReport;
 import io.sierra.server.info.ServerFacts;
+import io.sierra.server.info.ServerMetrics;
+import io.sierra.server.spec.CommandTable;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+
 /** Serves commands on channels that the caller provides, with all permissions and no listener. */
 public final class EmbeddedFrontEnd {
     private static final CommandTable TABLE = CommandTable.load();
-    private static final ByteBufAllocator ALLOCATOR = new UnpooledByteBufAllocator(/* preferDirect= */ false, /* disableLeakDetector= */ true);
+    private static final ByteBufAllocator ALLOCATOR =
+            new UnpooledByteBufAllocator(
+                    /* preferDirect= */ false, /* disableLeakDetector= */ true);
 
     private final FrontEnd frontEnd;
     private final CompletionQueue completions;
@@ -39,7 +42,15 @@ public final class EmbeddedFrontEnd {
 
     /** Serves a channel, which the caller must then register with the event loop. */
     public void serve(Channel channel) {
-        FrontEndOptions options = frontEnd.options(); channel.config().setAllocator(ALLOCATOR).setWriteBufferWaterMark(new WriteBufferWaterMark(options.outputLowBytes(), options.outputHighBytes()));
-        channel.pipeline().addLast(new ClientConnection(frontEnd, channel, completions, frontEnd.metrics().loop(0)));
+        FrontEndOptions options = frontEnd.options();
+        channel.config()
+                .setAllocator(ALLOCATOR)
+                .setWriteBufferWaterMark(
+                        new WriteBufferWaterMark(
+                                options.outputLowBytes(), options.outputHighBytes()));
+        channel.pipeline()
+                .addLast(
+                        new ClientConnection(
+                                frontEnd, channel, completions, frontEnd.metrics().loop(0)));
     }
 }

@@ -1,6 +1,5 @@
 package io.sierra.server.streams;
 
-import io.sierra.server.internal.ConsumerClock;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.BlockingAppend;
@@ -9,6 +8,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.internal.StateBudget;
 import io.sierra.server.streams.GroupRequest.AddConsumer;
 import io.sierra.server.streams.GroupRequest.Create;
@@ -33,7 +33,8 @@ final class StreamGroupsTest {
 
     private final FakeNode node = new FakeNode();
     private final StateBudget budget = new StateBudget(32 << 20);
-    private final StreamGroups groups = new StreamGroups(node, /* maxDeliveries= */ 0, budget, ConsumerClock.SYSTEM);
+    private final StreamGroups groups =
+            new StreamGroups(node, /* maxDeliveries= */ 0, budget, ConsumerClock.SYSTEM);
 
     /** A call that stores its request, if it has one. */
     private record Call(@Nullable GroupRequest request, CompletableFuture<String> reply)

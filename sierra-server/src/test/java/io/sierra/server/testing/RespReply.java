@@ -26,9 +26,16 @@ public record RespReply(char type, String text, List<RespReply> elements) {
     }
 
     /** Parses a string that holds any number of complete frames. */
-public static List<RespReply> parseAll(String frames) { Parser parser = new Parser(frames); List<RespReply> replies = new ArrayList<>(); while (parser.position < frames.length()) { replies.add(parser.next()); } return replies; }
+    public static List<RespReply> parseAll(String frames) {
+        Parser parser = new Parser(frames);
+        List<RespReply> replies = new ArrayList<>();
+        while (parser.position < frames.length()) {
+            replies.add(parser.next());
+        }
+        return replies;
+    }
 
-public boolean isNull() {
+    public boolean isNull() {
         return type == '_' || (type == '$' && text.equals("-1"));
     }
 

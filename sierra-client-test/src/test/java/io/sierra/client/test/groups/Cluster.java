@@ -1,11 +1,12 @@
 package io.sierra.client.test.groups;
 
-import java.time.Duration;
-import java.util.List;
-import io.sierra.cluster.ClusterStatus;
 import io.sierra.client.test.runtime.Choices;
-import java.util.ArrayList;
 import io.sierra.client.test.runtime.Scheduler;
+import io.sierra.cluster.ClusterStatus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
 /** The servers, their view of each other, and their faults. */
 final class Cluster {
     /** Less than the pause that a server takes for a suspended process. */
@@ -19,26 +20,42 @@ final class Cluster {
     Cluster(Model model) {
         this.setup = model.setup;
         this.model = model;
-        for (int index = 0; index < setup.nodes(); index++) { servers.add(start(index)); }
+        for (int index = 0; index < setup.nodes(); index++) {
+            servers.add(start(index));
+        }
         updateStatuses();
     }
 
     private Server start(int index) {
         Server server = new Server(index, setup, model.log, () -> statusOn(index));
-        server.process.log = (_, message) -> {
-            model.note("%s logs: %s", server, message);
-            boolean isBug = message.contains("cannot") && !message.contains("CLUSTERDOWN") && !message.contains("TRYAGAIN");
-            Rule.NO_ERRORS.check(!isBug, message);
-        };
+        server.process.log =
+                (_, message) -> {
+                    model.note("%s logs: %s", server, message);
+                    boolean isBug =
+                            message.contains("cannot")
+                                    && !message.contains("CLUSTERDOWN")
+                                    && !message.contains("TRYAGAIN");
+                    Rule.NO_ERRORS.check(!isBug, message);
+                };
         return server;
     }
 
     private ClusterStatus statusOn(int index) {
-        return new ClusterStatus(index, setup.nodes(), setup.nodes(), /* waitsFor= */ List.of(), statuses, /* partitions= */ List.of(), /* conflicts= */ List.of());
+        return new ClusterStatus(
+                index,
+                setup.nodes(),
+                setup.nodes(),
+                /* waitsFor= */ List.of(),
+                statuses,
+                /* partitions= */ List.of(),
+                /* conflicts= */ List.of());
     }
 
     private void updateStatuses() {
-        statuses = servers.stream().map(each -> each.status(each.isRunning() && !each.process.isPaused())).toList();
+        statuses =
+                servers.stream()
+                        .map(each -> each.status(each.isRunning() && !each.process.isPaused()))
+                        .toList();
     }
 
     /** Connects to any running server. */
@@ -52,10 +69,28 @@ final class Cluster {
         Server server = Choices.oneOf(servers);
         int millis = Choices.between(10, 2_500);
         switch (Choices.between(0, 3)) {
-            case 0 -> { model.onFault(server + " crashes", millis); server.crash(); restart(server, millis); }
-            case 1 -> { model.onFault(server + " shuts down", millis); server.shutDown(); restart(server, millis); }
-            case 2 -> { model.onFault(server + " freezes", millis); server.process.pause(millis); updateStatuses(); Scheduler.sleep(millis); }
-            default -> { model.onFault(server + " has failing appends", millis); server.process.storageFailureRate = 0.3; Scheduler.sleep(millis); server.process.storageFailureRate = 0; }
+            case 0 -> {
+                model.onFault(server + " crashes", millis);
+                server.crash();
+                restart(server, millis);
+            }
+            case 1 -> {
+                model.onFault(server + " shuts down", millis);
+                server.shutDown();
+                restart(server, millis);
+            }
+            case 2 -> {
+                model.onFault(server + " freezes", millis);
+                server.process.pause(millis);
+                updateStatuses();
+                Scheduler.sleep(millis);
+            }
+            default -> {
+                model.onFault(server + " has failing appends", millis);
+                server.process.storageFailureRate = 0.3;
+                Scheduler.sleep(millis);
+                server.process.storageFailureRate = 0;
+            }
         }
         updateStatuses();
     }

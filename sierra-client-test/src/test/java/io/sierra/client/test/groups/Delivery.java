@@ -6,24 +6,41 @@ final class Delivery {
     private Outcome outcome = Outcome.UNTOUCHED;
     private boolean hasFailed;
 
-    Delivery(TrackedEvent event) { this.event = event; }
+    Delivery(TrackedEvent event) {
+        this.event = event;
+    }
 
-    Outcome outcome() { return outcome; }
+    Outcome outcome() {
+        return outcome;
+    }
 
     void end(Outcome result) {
         outcome = result;
         event.isDone |= result == Outcome.SUCCESS;
         event.wasReleased |= result == Outcome.RELEASE;
         event.wasParkRequested |= result == Outcome.PARK;
-        if (result.isRejection()) { event.rejections++; }
-        if (result == Outcome.FAILURE) { fail(); } else if (result.isRejection()) { event.requestedWaits++; }
+        if (result.isRejection()) {
+            event.rejections++;
+        }
+        if (result == Outcome.FAILURE) {
+            fail();
+        } else if (result.isRejection()) {
+            event.requestedWaits++;
+        }
     }
 
     /** Allows the group to count this delivery once, even if the delivery fails in several ways. */
-    void fail() { if (!hasFailed) { hasFailed = true; event.possibleFailures++; } }
+    void fail() {
+        if (!hasFailed) {
+            hasFailed = true;
+            event.possibleFailures++;
+        }
+    }
 
     /** Called when the worker sends the outcome. */
-    void onSent() { event.isAcknowledged |= outcome == Outcome.SUCCESS; }
+    void onSent() {
+        event.isAcknowledged |= outcome == Outcome.SUCCESS;
+    }
 
     /** Called when a server has confirmed the outcome. */
     void onConfirmed() {
@@ -34,5 +51,8 @@ final class Delivery {
         }
     }
 
-    @Override public String toString() { return outcome == Outcome.UNTOUCHED ? event.toString() : event + "=" + outcome; }
+    @Override
+    public String toString() {
+        return outcome == Outcome.UNTOUCHED ? event.toString() : event + "=" + outcome;
+    }
 }

@@ -1,19 +1,27 @@
 package io.sierra.client.test.groups;
 
 import io.sierra.client.test.runtime.Choices;
-import org.junit.jupiter.api.function.Executable;
+import io.sierra.client.test.runtime.Scheduler;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import io.sierra.client.test.runtime.Scheduler;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
-import java.util.ArrayList;
+import org.junit.jupiter.api.function.Executable;
+
 /** One run: periods of appends, deployments and failures, after which the group must catch up. */
 public final class GroupSimulation {
     private static final int BUSY_STREAMS = 12;
     private static final int MAX_WORKERS = 4;
-    private static final List<Outcome> REJECTIONS = List.of(Outcome.FAILURE, Outcome.FAILURE, Outcome.FAILURE, Outcome.DELAY, Outcome.DELAY, Outcome.PARK);
+    private static final List<Outcome> REJECTIONS =
+            List.of(
+                    Outcome.FAILURE,
+                    Outcome.FAILURE,
+                    Outcome.FAILURE,
+                    Outcome.DELAY,
+                    Outcome.DELAY,
+                    Outcome.PARK);
 
     private final Setup setup;
     private final Model model;
@@ -32,11 +40,15 @@ public final class GroupSimulation {
     }
 
     /** Returns the main thread of a run. The trace receives format strings and their arguments. */
-    public static Executable of(long seed, BiConsumer<String, Object[]> trace) { return () -> new GroupSimulation(seed, trace).run(); }
+    public static Executable of(long seed, BiConsumer<String, Object[]> trace) {
+        return () -> new GroupSimulation(seed, trace).run();
+    }
 
     private void run() {
         operator.createGroup();
-        for (int left = Choices.between(1, 3); left > 0; left--) { startWorker(); }
+        for (int left = Choices.between(1, 3); left > 0; left--) {
+            startWorker();
+        }
         Scheduler.sleep(500);
         for (int hour = 0; hour < setup.idleHours(); hour++) {
             runSteps();
@@ -66,22 +78,34 @@ public final class GroupSimulation {
 
     private void append() {
         for (int left = Choices.between(1, 10); left > 0; left--) {
-            model.append(Choices.between(1, BUSY_STREAMS), Choices.oneIn(6) ? randomScript() : List.of());
+            model.append(
+                    Choices.between(1, BUSY_STREAMS),
+                    Choices.oneIn(6) ? randomScript() : List.of());
         }
     }
 
     /** Returns the outcomes of a poison event, or of an event that fails in changing ways. */
     private List<Outcome> randomScript() {
-        if (Choices.oneIn(3)) { return Collections.nCopies(6, setup.hasFaults() && Choices.oneIn(2) ? Outcome.CRASH : Outcome.FAILURE); }
-        return Stream.generate(() -> Choices.oneOf(REJECTIONS)).limit(Choices.between(1, 4)).toList();
+        if (Choices.oneIn(3)) {
+            return Collections.nCopies(
+                    6, setup.hasFaults() && Choices.oneIn(2) ? Outcome.CRASH : Outcome.FAILURE);
+        }
+        return Stream.generate(() -> Choices.oneOf(REJECTIONS))
+                .limit(Choices.between(1, 4))
+                .toList();
     }
 
-    /** Appends a burst of failing streams at first, and later has a short outage of all handlers. */
+    /**
+     * Appends a burst of failing streams at first, and later has a short outage of all handlers.
+     */
     private void failMany() {
         if (!hadBurst) {
             hadBurst = true;
-            List<Outcome> script = Collections.nCopies(Choices.between(1, 4), Choices.oneOf(REJECTIONS));
-            for (int i = 1; i <= setup.burstStreams(); i++) { model.append(BUSY_STREAMS + i, script); }
+            List<Outcome> script =
+                    Collections.nCopies(Choices.between(1, 4), Choices.oneOf(REJECTIONS));
+            for (int i = 1; i <= setup.burstStreams(); i++) {
+                model.append(BUSY_STREAMS + i, script);
+            }
             Scheduler.sleep(5L * setup.burstStreams());
         } else {
             model.usualOutcome = Choices.oneOf(List.of(Outcome.FAILURE, Outcome.DELAY));
@@ -101,12 +125,17 @@ public final class GroupSimulation {
             model.note("%s is told to stop", worker.name);
             worker.isStopping = true;
         }
-        if (workers.isEmpty() || !Choices.oneIn(3)) { startWorker(); }
+        if (workers.isEmpty() || !Choices.oneIn(3)) {
+            startWorker();
+        }
     }
 
     private void startWorker() {
         String name = "worker-" + ++startedWorkers;
-        Worker worker = setup.hasSubscribers() && Choices.oneIn(2) ? new SubscribingWorker(name, model, cluster) : new PollingWorker(name, model, cluster);
+        Worker worker =
+                setup.hasSubscribers() && Choices.oneIn(2)
+                        ? new SubscribingWorker(name, model, cluster)
+                        : new PollingWorker(name, model, cluster);
         workers.add(worker);
         Scheduler.process().start(worker::run);
     }
@@ -133,7 +162,9 @@ public final class GroupSimulation {
             operator.retryAll();
             Scheduler.sleep(1_500);
             left.removeIf(event -> event.isDone);
-            if (operator.inspectLag() == 0 && left.isEmpty()) { return; }
+            if (operator.inspectLag() == 0 && left.isEmpty()) {
+                return;
+            }
         }
         Rule.NO_LOSS.check(left.isEmpty(), "no worker receives", left);
         Rule.VISIBLE_WORK.check(operator.inspectLag() == 0, "the lag stays above zero");

@@ -1,14 +1,15 @@
 package io.sierra.client.test.groups;
 
-import io.sierra.storage.SimulationLauncher;
-import java.util.List;
-import org.junit.jupiter.api.function.Executable;
 import io.sierra.client.test.runtime.RewritingClassLoader;
+import io.sierra.client.test.runtime.Scheduler;
+import io.sierra.storage.SimulationLauncher;
+import io.sierra.storage.SimulationTrace;
+import java.util.Arrays;
+import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
-import io.sierra.storage.SimulationTrace;
-import io.sierra.client.test.runtime.Scheduler;
-import java.util.Arrays;
+import org.junit.jupiter.api.function.Executable;
+
 /** The entry point of {@code bin/simulate --groups}. */
 public final class GroupSimulationMain {
     static final String OPTION = "--groups";
@@ -21,15 +22,27 @@ public final class GroupSimulationMain {
     }
 
     static void run(long seed, SimulationTrace trace) throws Exception {
-        BiConsumer<String, Object[]> steps = (format, arguments) -> {
-            if (!Scheduler.isStopping()) { trace.note("%8.3f %s", Scheduler.nowNanos() / 1e9, new Step(format, Arrays.asList(arguments))); }
-        };
-        Object simulation = RewritingClassLoader.serverCopyOf(GroupSimulation.class).getMethod("of", long.class, BiConsumer.class).invoke(null, seed, steps);
+        BiConsumer<String, Object[]> steps =
+                (format, arguments) -> {
+                    if (!Scheduler.isStopping()) {
+                        trace.note(
+                                "%8.3f %s",
+                                Scheduler.nowNanos() / 1e9,
+                                new Step(format, Arrays.asList(arguments)));
+                    }
+                };
+        Object simulation =
+                RewritingClassLoader.serverCopyOf(GroupSimulation.class)
+                        .getMethod("of", long.class, BiConsumer.class)
+                        .invoke(null, seed, steps);
         Scheduler.run(seed, (Executable) simulation);
     }
 
     /** Defers the formatting of a step, which most runs do not print. */
     private record Step(String format, List<Object> arguments) {
-        @Override public String toString() { return format.formatted(arguments.toArray()); }
+        @Override
+        public String toString() {
+            return format.formatted(arguments.toArray());
+        }
     }
 }

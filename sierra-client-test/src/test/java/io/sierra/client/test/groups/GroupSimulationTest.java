@@ -1,24 +1,31 @@
 package io.sierra.client.test.groups;
 
-import java.util.List;
-import io.sierra.testing.ScaledTest;
-import java.util.stream.LongStream;
-import io.sierra.testing.RandomTestSeeds;
-import org.junit.jupiter.api.Test;
-import io.sierra.testing.IntegrationTest;
-import io.sierra.storage.SimulationTrace;
-import java.util.ArrayList;
-import io.sierra.storage.SimulationRun;
-import io.sierra.testing.SystemTest;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.storage.SimulationRun;
+import io.sierra.storage.SimulationTrace;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 
 @IntegrationTest
 class GroupSimulationTest {
-    @Test @ScaledTest
-    void fixedSeeds_pass() { assertPasses(RandomTestSeeds.from(0, 20, 100)); }
+    @Test
+    @ScaledTest
+    void fixedSeeds_pass() {
+        assertPasses(RandomTestSeeds.from(0, 20, 100));
+    }
 
-    @Test @SystemTest
-    void largeStateAndWholeDay_pass() { assertPasses(LongStream.of(Setup.LARGE_STATE_SEED, Setup.DAY_SEED)); }
+    @Test
+    @SystemTest
+    void largeStateAndWholeDay_pass() {
+        assertPasses(LongStream.of(Setup.LARGE_STATE_SEED, Setup.DAY_SEED));
+    }
 
     @Test
     void seed_replaysTheSameRun() throws Exception {
@@ -30,7 +37,9 @@ class GroupSimulationTest {
         }
     }
 
-    private static void assertPasses(LongStream seeds) { SimulationRun.assertPasses(GroupSimulationMain.OPTION, GroupSimulationMain::run, seeds); }
+    private static void assertPasses(LongStream seeds) {
+        SimulationRun.assertPasses(GroupSimulationMain.OPTION, GroupSimulationMain::run, seeds);
+    }
 
     private static List<String> stepsOf(long seed) throws Exception {
         List<String> steps = new ArrayList<>();

@@ -1,6 +1,7 @@
 package io.sierra.client.test.groups;
 
 import java.util.List;
+
 /** What a worker does with one delivery. */
 enum Outcome {
     SUCCESS,
@@ -16,7 +17,9 @@ enum Outcome {
 
     static final int DELAY_MILLIS = 150;
 
-    boolean isRejection() { return this == FAILURE || this == DELAY || this == PARK; }
+    boolean isRejection() {
+        return this == FAILURE || this == DELAY || this == PARK;
+    }
 
     /** Returns the reason and the option of a {@code REJECT} clause; empty if none is needed. */
     List<Object> rejectArguments() {

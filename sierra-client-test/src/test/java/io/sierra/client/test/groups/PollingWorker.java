@@ -1,13 +1,14 @@
 package io.sierra.client.test.groups;
 
 import io.sierra.client.test.runtime.Choices;
-import io.sierra.server.testing.RespReply;
-import java.util.Set;
-import java.util.HashSet;
-import java.util.Collections;
-import java.util.List;
 import io.sierra.client.test.runtime.Scheduler;
+import io.sierra.server.testing.RespReply;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
 /** A member that polls with {@code EFEED}, possibly through a load balancer. */
 final class PollingWorker extends Worker {
     private final int pollsPerMove = Choices.oneOf(List.of(2, 10, 1_000));
@@ -16,18 +17,30 @@ final class PollingWorker extends Worker {
     private String token = "";
     private List<Delivery> page = List.of();
 
-    PollingWorker(String name, Model model, Cluster cluster) { super(name, model, cluster); retries = new RetryChecker(model); connection = cluster.connect(); }
+    PollingWorker(String name, Model model, Cluster cluster) {
+        super(name, model, cluster);
+        retries = new RetryChecker(model);
+        connection = cluster.connect();
+    }
 
-    @Override void run() {
+    @Override
+    void run() {
         while (!isStopping) {
             long polledMillis = System.currentTimeMillis();
             RespReply reply = poll("BLOCK", model.setup.timeoutMillis() / 2);
-            List<TrackedEvent> events = reply.events().stream().map(RespReply::elements).map(fields -> model.find(fields.get(0).string(), fields.get(1).number())).toList();
+            List<TrackedEvent> events =
+                    reply.events().stream()
+                            .map(RespReply::elements)
+                            .map(fields ->
+                                    model.find(fields.get(0).string(), fields.get(1).number()))
+                            .toList();
             model.note("%s receives %s", name, events);
             page = events.stream().map(event -> model.deliver(name, event)).toList();
             token = reply.get("token").string();
             retries.onPage(events, polledMillis);
-            if (!page.isEmpty() && !tryProcessPage()) { crash(); }
+            if (!page.isEmpty() && !tryProcessPage()) {
+                crash();
+            }
             model.onFinished(name);
         }
         var _ = poll("LEAVE");
@@ -36,12 +49,14 @@ final class PollingWorker extends Worker {
 
     /** Acknowledges the page, and repeats the poll until a reply arrives. */
     private RespReply poll(Object... options) {
-        List<Object> command = new ArrayList<>(List.of("EFEED", "GROUP", Setup.GROUP, name, "ACK", token));
+        List<Object> command =
+                new ArrayList<>(List.of("EFEED", "GROUP", Setup.GROUP, name, "ACK", token));
         for (Delivery delivery : page) {
             delivery.onSent();
             List<Object> arguments = delivery.outcome().rejectArguments();
             if (!arguments.isEmpty()) {
-                Collections.addAll(command, "REJECT", delivery.event.partitionId, delivery.event.sequence);
+                Collections.addAll(
+                        command, "REJECT", delivery.event.partitionId, delivery.event.sequence);
                 command.addAll(arguments);
             }
         }
@@ -49,7 +64,10 @@ final class PollingWorker extends Worker {
         Collections.addAll(command, "FIELDS", 2, "stream_id", "stream_version");
         Collections.addAll(command, options);
         while (true) {
-            if (!connection.isOpen() || (!page.isEmpty() && Choices.oneIn(pollsPerMove))) { connection.close(); connection = cluster.connect(); }
+            if (!connection.isOpen() || (!page.isEmpty() && Choices.oneIn(pollsPerMove))) {
+                connection.close();
+                connection = cluster.connect();
+            }
             model.note("%s polls %s with %s %s", name, connection, page, options[0]);
             RespReply reply = connection.call(command);
             if (reply.isError()) {
@@ -71,15 +89,24 @@ final class PollingWorker extends Worker {
         switch (takeIncident()) {
             case NONE -> {}
             case SLOW_HANDLER -> extendPage();
-            case HANG -> { failSoleEvent(); hang(); }
-            case CRASH -> { return false; }
+            case HANG -> {
+                failSoleEvent();
+                hang();
+            }
+            case CRASH -> {
+                return false;
+            }
         }
         Set<String> rejected = new HashSet<>();
         for (Delivery delivery : page) {
             if (!rejected.contains(delivery.event.stream)) {
                 process(delivery);
-                if (delivery.outcome() == Outcome.CRASH) { return false; }
-                if (delivery.outcome() != Outcome.SUCCESS) { rejected.add(delivery.event.stream); }
+                if (delivery.outcome() == Outcome.CRASH) {
+                    return false;
+                }
+                if (delivery.outcome() != Outcome.SUCCESS) {
+                    rejected.add(delivery.event.stream);
+                }
             }
         }
         return true;
@@ -97,7 +124,11 @@ final class PollingWorker extends Worker {
         Scheduler.sleep(millis);
         RespReply groups = connection.call("ESUBS", "GROUPS");
         if (model.isFaultlessSince(startMillis)) {
-            boolean hangs = groups.elements().getFirst().get("members").elements().stream().anyMatch(member -> member.get("name").string().equals(name) && member.map().containsKey("hang"));
+            boolean hangs =
+                    groups.elements().getFirst().get("members").elements().stream()
+                            .anyMatch(member ->
+                                    member.get("name").string().equals(name)
+                                            && member.map().containsKey("hang"));
             Rule.VISIBLE_WORK.check(hangs, name, "is not reported as hanging");
         } else {
             model.onFault(name + " may have lost its extension", /* durationMillis= */ 0);
@@ -115,5 +146,9 @@ final class PollingWorker extends Worker {
         Scheduler.sleep(millis);
     }
 
-    private void failSoleEvent() { if (page.size() == 1) { page.getFirst().fail(); } }
+    private void failSoleEvent() {
+        if (page.size() == 1) {
+            page.getFirst().fail();
+        }
+    }
 }

@@ -1,9 +1,10 @@
 package io.sierra.client.test.groups;
 
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import io.sierra.client.test.runtime.Scheduler;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
 /** The promises of a consumer group that the simulation checks. */
 enum Rule {
     /** Each event succeeds in the end, unless an operator skips the event. */
@@ -30,7 +31,11 @@ enum Rule {
     /** Fails the run unless a condition holds. The parts form the message. */
     void check(boolean holds, @Nullable Object... parts) {
         if (!holds) {
-            Scheduler.fail(new AssertionError(Stream.of(parts).map(String::valueOf).collect(Collectors.joining(" ", this + ": ", ""))));
+            Scheduler.fail(
+                    new AssertionError(
+                            Stream.of(parts)
+                                    .map(String::valueOf)
+                                    .collect(Collectors.joining(" ", this + ": ", ""))));
         }
     }
 }

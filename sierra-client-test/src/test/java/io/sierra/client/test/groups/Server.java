@@ -1,19 +1,22 @@
 package io.sierra.client.test.groups;
 
-import io.sierra.client.test.runtime.SimulatedProcess;
 import io.sierra.client.test.runtime.Choices;
-import io.sierra.server.groups.Groups;
-import java.time.Duration;
-import java.util.function.Supplier;
-import java.util.List;
-import io.sierra.server.internal.StateBudget;
 import io.sierra.client.test.runtime.Scheduler;
-import io.sierra.server.internal.ConsumerClock;
-import io.sierra.server.connection.EmbeddedFrontEnd;
+import io.sierra.client.test.runtime.SimulatedProcess;
 import io.sierra.cluster.ClusterStatus;
-import java.util.concurrent.CompletableFuture;
+import io.sierra.server.connection.EmbeddedFrontEnd;
+import io.sierra.server.groups.Groups;
+import io.sierra.server.internal.ConsumerClock;
+import io.sierra.server.internal.StateBudget;
+import java.time.Duration;
 import java.util.ArrayList;
-/** One process of a node: the real commands, subscriptions and groups on a {@link SimulatedNode}. */
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * One process of a node: the real commands, subscriptions and groups on a {@link SimulatedNode}.
+ */
 final class Server {
     private static final int PROTOCOL = Integer.MAX_VALUE;
 
@@ -29,18 +32,32 @@ final class Server {
 
     /** The simulated clock of the process, whose time of day is wrong by a fixed amount. */
     private record SkewedClock(long skewMillis) implements ConsumerClock {
-        @Override public long nanoTime() { return System.nanoTime(); }
+        @Override
+        public long nanoTime() {
+            return System.nanoTime();
+        }
 
-        @Override public long millis() { return System.currentTimeMillis() + skewMillis; }
+        @Override
+        public long millis() {
+            return System.currentTimeMillis() + skewMillis;
+        }
 
-        @Override public void sleep(Duration duration) { Scheduler.sleep(duration.toMillis()); }
+        @Override
+        public void sleep(Duration duration) {
+            Scheduler.sleep(duration.toMillis());
+        }
     }
 
     Server(int index, Setup setup, SharedLog log, Supplier<ClusterStatus> cluster) {
         this.index = index;
         process.locksPerSwitch = setup.locksPerSwitch();
         process.start(() -> {
-            Groups groups = new Groups(new SimulatedNode(log, setup.latencyMillis(), cluster), Duration.ofMillis(setup.timeoutMillis()), new StateBudget(Long.MAX_VALUE), new SkewedClock(Choices.between(0, setup.skewMillis())));
+            Groups groups =
+                    new Groups(
+                            new SimulatedNode(log, setup.latencyMillis(), cluster),
+                            Duration.ofMillis(setup.timeoutMillis()),
+                            new StateBudget(Long.MAX_VALUE),
+                            new SkewedClock(Choices.between(0, setup.skewMillis())));
             services.complete(new Services(groups, new EmbeddedFrontEnd(groups, eventLoop)));
             eventLoop.run();
         });
@@ -52,10 +69,23 @@ final class Server {
         var _ = eventLoop.register(channel);
     }
 
-    boolean isRunning() { return isRunning; }
+    boolean isRunning() {
+        return isRunning;
+    }
 
     ClusterStatus.Member status(boolean isUp) {
-        return new ClusterStatus.Member(index, isUp, startMillis, /* address= */ "", /* clientAddress= */ "", /* version= */ "dev", /* usableBytes= */ 0, /* totalBytes= */ 0, /* wantedNodes= */ 0, /* wantedCopies= */ 0, PROTOCOL);
+        return new ClusterStatus.Member(
+                index,
+                isUp,
+                startMillis,
+                /* address= */ "",
+                /* clientAddress= */ "",
+                /* version= */ "dev",
+                /* usableBytes= */ 0,
+                /* totalBytes= */ 0,
+                /* wantedNodes= */ 0,
+                /* wantedCopies= */ 0,
+                PROTOCOL);
     }
 
     /** Closes the connections, and lets the groups store their checkpoints. */
@@ -63,7 +93,9 @@ final class Server {
         isRunning = false;
         CompletableFuture<Void> done = new CompletableFuture<>();
         process.start(() -> {
-            for (SimulatedChannel channel : channels) { var _ = channel.close(); }
+            for (SimulatedChannel channel : channels) {
+                var _ = channel.close();
+            }
             Scheduler.sleep(500);
             services.join().groups().close();
             done.complete(null);
@@ -72,7 +104,14 @@ final class Server {
         crash();
     }
 
-    void crash() { var _ = services.join(); isRunning = false; process.crash(); }
+    void crash() {
+        var _ = services.join();
+        isRunning = false;
+        process.crash();
+    }
 
-    @Override public String toString() { return "node " + index; }
+    @Override
+    public String toString() {
+        return "node " + index;
+    }
 }

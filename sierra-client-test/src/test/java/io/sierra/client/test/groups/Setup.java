@@ -1,7 +1,8 @@
 package io.sierra.client.test.groups;
 
-import java.util.List;
 import io.sierra.client.test.runtime.Choices;
+import java.util.List;
+
 /**
  * The parameters of one run.
  *
@@ -9,7 +10,19 @@ import io.sierra.client.test.runtime.Choices;
  * @param burstStreams the number of streams that fail together, once in the run
  * @param idleHours the number of idle hours, each of which follows a period of activity
  */
-record Setup(int nodes, int partitions, int latencyMillis, int skewMillis, int locksPerSwitch, int timeoutMillis, int maxDeliveries, int backoffMillis, boolean hasSubscribers, boolean hasFaults, int burstStreams, int idleHours) {
+record Setup(
+        int nodes,
+        int partitions,
+        int latencyMillis,
+        int skewMillis,
+        int locksPerSwitch,
+        int timeoutMillis,
+        int maxDeliveries,
+        int backoffMillis,
+        boolean hasSubscribers,
+        boolean hasFaults,
+        int burstStreams,
+        int idleHours) {
     static final String GROUP = "billing";
 
     /** Of each thousand seeds, one lasts a day, and one has a state that needs several records. */
@@ -21,17 +34,19 @@ record Setup(int nodes, int partitions, int latencyMillis, int skewMillis, int l
         boolean isDay = Math.floorMod(seed, 1_000) == DAY_SEED;
         boolean isLarge = Math.floorMod(seed, 1_000) == LARGE_STATE_SEED;
         return new Setup(
-            /* nodes= */ isDay || isLarge ? 3 : Choices.oneOf(List.of(1, 2, 2, 3, 3)),
-            /* partitions= */ Choices.between(2, 6),
-            /* latencyMillis= */ isLarge ? 30 : Choices.oneOf(List.of(1, 5, 30)),
-            /* skewMillis= */ Choices.oneOf(List.of(0, 0, 200)),
-            /* locksPerSwitch= */ isDay ? 1_000 : Choices.oneOf(List.of(10, 100, 1_000)),
-            /* timeoutMillis= */ isDay || isLarge ? 45_000 : 4_000,
-            /* maxDeliveries= */ isDay ? 5 : Choices.oneOf(List.of(0, 2, 3, 5)),
-            /* backoffMillis= */ isDay || isLarge ? 1_000 : Choices.oneOf(List.of(2, 2, 100)),
-            /* hasSubscribers= */ Choices.oneIn(4),
-            /* hasFaults= */ Choices.oneIn(2),
-            /* burstStreams= */ isLarge ? 2_500 : Choices.oneOf(List.of(3, 3, 10, 10, 10, 20, 20, 110)),
-            /* idleHours= */ isDay ? 24 : 0);
+                /* nodes= */ isDay || isLarge ? 3 : Choices.oneOf(List.of(1, 2, 2, 3, 3)),
+                /* partitions= */ Choices.between(2, 6),
+                /* latencyMillis= */ isLarge ? 30 : Choices.oneOf(List.of(1, 5, 30)),
+                /* skewMillis= */ Choices.oneOf(List.of(0, 0, 200)),
+                /* locksPerSwitch= */ isDay ? 1_000 : Choices.oneOf(List.of(10, 100, 1_000)),
+                /* timeoutMillis= */ isDay || isLarge ? 45_000 : 4_000,
+                /* maxDeliveries= */ isDay ? 5 : Choices.oneOf(List.of(0, 2, 3, 5)),
+                /* backoffMillis= */ isDay || isLarge ? 1_000 : Choices.oneOf(List.of(2, 2, 100)),
+                /* hasSubscribers= */ Choices.oneIn(4),
+                /* hasFaults= */ Choices.oneIn(2),
+                /* burstStreams= */ isLarge
+                        ? 2_500
+                        : Choices.oneOf(List.of(3, 3, 10, 10, 10, 20, 20, 110)),
+                /* idleHours= */ isDay ? 24 : 0);
     }
 }

@@ -1,23 +1,24 @@
 package io.sierra.client.test.groups;
 
-import java.util.UUID;
-import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.reply.AppendedEvent;
-import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.reply.Failure;
-import java.util.Arrays;
-import io.sierra.protocol.reply.AppendResult;
-import io.sierra.server.testing.StoredEvent;
-import io.sierra.protocol.id.EventId;
-import java.util.HashMap;
+import io.sierra.client.test.runtime.Scheduler;
 import io.sierra.protocol.event.NewEvent;
-import java.util.concurrent.TimeUnit;
+import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.AppendedEvent;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.protocol.version.CurrentVersion;
+import io.sierra.server.testing.StoredEvent;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import io.sierra.client.test.runtime.Scheduler;
-import io.sierra.protocol.id.Partitioning;
-import java.util.ArrayList;
-import io.sierra.protocol.version.CurrentVersion;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+
 /** The committed events of all partitions, which each node sees with a delay. */
 final class SharedLog {
     final Partitioning partitioning;
@@ -27,9 +28,13 @@ final class SharedLog {
 
     private record Key(StreamId stream, PartitionKey partitionKey) {}
 
-    SharedLog(int partitionCount) { partitioning = new Partitioning(partitionCount, 1); }
+    SharedLog(int partitionCount) {
+        partitioning = new Partitioning(partitionCount, 1);
+    }
 
-    long size() { return size; }
+    long size() {
+        return size;
+    }
 
     long[] ends() {
         long[] ends = new long[partitioning.partitionCount()];
@@ -37,28 +42,50 @@ final class SharedLog {
         return ends;
     }
 
-    List<StoredEvent> partition(int id) { return partitions.computeIfAbsent(id, _ -> new ArrayList<>()); }
+    List<StoredEvent> partition(int id) {
+        return partitions.computeIfAbsent(id, _ -> new ArrayList<>());
+    }
 
-    List<StoredEvent> stream(StreamId id, PartitionKey key) { return streams.computeIfAbsent(new Key(id, key), _ -> new ArrayList<>()); }
+    List<StoredEvent> stream(StreamId id, PartitionKey key) {
+        return streams.computeIfAbsent(new Key(id, key), _ -> new ArrayList<>());
+    }
 
     AppendResult append(PartitionKey key, List<NewEvent> events) {
         for (NewEvent event : events) {
             CurrentVersion current = new CurrentVersion(stream(event.streamId(), key).size() - 1L);
             if (!event.expectedVersion().isMetBy(current)) {
-                return new AppendResult.Refused(new Failure.WrongExpectedVersion(event.streamId(), key, event.expectedVersion(), current));
+                return new AppendResult.Refused(
+                        new Failure.WrongExpectedVersion(
+                                event.streamId(), key, event.expectedVersion(), current));
             }
         }
         int partitionId = partitioning.partitionOf(key);
         long firstSequence = partition(partitionId).size();
         UUID transaction = UUID.randomUUID();
-        return new AppendResult.Appended(key, partitionId, firstSequence, events.stream().map(event -> store(key, event, transaction)).toList());
+        return new AppendResult.Appended(
+                key,
+                partitionId,
+                firstSequence,
+                events.stream().map(event -> store(key, event, transaction)).toList());
     }
 
     private AppendedEvent store(PartitionKey key, NewEvent event, UUID transaction) {
         long millis = System.currentTimeMillis();
         int partitionId = partitioning.partitionOf(key);
         List<StoredEvent> stream = stream(event.streamId(), key);
-        StoredEvent stored = new StoredEvent(EventId.generate(millis, key.hash(), Scheduler.random()), key, partitionId, transaction, partition(partitionId).size(), stream.size(), TimeUnit.MILLISECONDS.toNanos(millis), event.streamId(), event.name(), event.metadata(), event.payload());
+        StoredEvent stored =
+                new StoredEvent(
+                        EventId.generate(millis, key.hash(), Scheduler.random()),
+                        key,
+                        partitionId,
+                        transaction,
+                        partition(partitionId).size(),
+                        stream.size(),
+                        TimeUnit.MILLISECONDS.toNanos(millis),
+                        event.streamId(),
+                        event.name(),
+                        event.metadata(),
+                        event.payload());
         partition(partitionId).add(stored);
         stream.add(stored);
         size++;

@@ -1,19 +1,20 @@
 package io.sierra.client.test.groups;
 
 import io.sierra.client.test.runtime.Choices;
-import io.sierra.protocol.reply.Failure;
-import io.sierra.protocol.reply.AppendResult;
-import io.sierra.cluster.Node;
-import java.util.function.Supplier;
-import io.sierra.storage.read.EventReader;
-import io.sierra.cluster.subscription.Connectivity;
-import io.sierra.cluster.NodeStatus;
-import io.sierra.storage.agent.AppendRequest;
 import io.sierra.client.test.runtime.Scheduler;
-import io.sierra.protocol.id.Partitioning;
-import io.sierra.cluster.subscription.Subscriptions;
 import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.Node;
+import io.sierra.cluster.NodeStatus;
+import io.sierra.cluster.subscription.Connectivity;
+import io.sierra.cluster.subscription.Subscriptions;
+import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.agent.AppendRequest;
+import io.sierra.storage.read.EventReader;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+
 /** Replaces storage and replication. Appends take time, compete, and become visible late. */
 final class SimulatedNode implements Node {
     private final SharedLog log;
@@ -28,7 +29,13 @@ final class SimulatedNode implements Node {
         this.maxLatencyMillis = maxLatencyMillis;
         this.cluster = cluster;
         this.reader = new ReplicaReader(log);
-        this.subscriptions = new Subscriptions(log.partitioning, reader, this::failureOf, () -> Connectivity.ALONE, /* threadCount= */ 1);
+        this.subscriptions =
+                new Subscriptions(
+                        log.partitioning,
+                        reader,
+                        this::failureOf,
+                        () -> Connectivity.ALONE,
+                        /* threadCount= */ 1);
         Scheduler.process().start(this::replicate);
     }
 
@@ -38,43 +45,78 @@ final class SimulatedNode implements Node {
             awaitNetwork();
             replicatedSize = log.size();
             long[] ends = log.ends();
-            for (int id = 0; id < ends.length; id++) { reader.advance(id, ends[id]); }
+            for (int id = 0; id < ends.length; id++) {
+                reader.advance(id, ends[id]);
+            }
             subscriptions.onBatch(/* bucketId= */ 0);
         }
     }
 
-    private void awaitNetwork() { Scheduler.sleep(Choices.between(0, maxLatencyMillis)); }
+    private void awaitNetwork() {
+        Scheduler.sleep(Choices.between(0, maxLatencyMillis));
+    }
 
     /** Blocks, which makes no difference, because a group waits for each of its appends. */
-    @Override public @Nullable Failure offer(AppendRequest request) {
-        Failure failure = new Failure.NoLeader(log.partitioning.partitionOf(request.partitionKey()));
+    @Override
+    public @Nullable Failure offer(AppendRequest request) {
+        Failure failure =
+                new Failure.NoLeader(log.partitioning.partitionOf(request.partitionKey()));
         awaitNetwork();
-        if (Scheduler.process().storageFails()) { return failure; }
+        if (Scheduler.process().storageFails()) {
+            return failure;
+        }
         AppendResult result = log.append(request.partitionKey(), request.events());
         awaitNetwork();
-        request.sink().completed(request, Scheduler.process().storageFails() ? new AppendResult.Refused(failure) : result);
+        request.sink()
+                .completed(
+                        request,
+                        Scheduler.process().storageFails()
+                                ? new AppendResult.Refused(failure)
+                                : result);
         request.sink().flush();
         return null;
     }
 
-    @Override public @Nullable Failure awaitLatestEnd(int partitionId) {
+    @Override
+    public @Nullable Failure awaitLatestEnd(int partitionId) {
         long end = log.partition(partitionId).size();
         awaitNetwork();
         reader.advance(partitionId, end);
         return null;
     }
 
-    @Override public Partitioning partitioning() { return log.partitioning; }
+    @Override
+    public Partitioning partitioning() {
+        return log.partitioning;
+    }
 
-    @Override public @Nullable Failure failureOf(int partitionId) { return null; }
+    @Override
+    public @Nullable Failure failureOf(int partitionId) {
+        return null;
+    }
 
-    @Override public EventReader reader() { return reader; }
+    @Override
+    public EventReader reader() {
+        return reader;
+    }
 
-    @Override public Subscriptions subscriptions() { return subscriptions; }
+    @Override
+    public Subscriptions subscriptions() {
+        return subscriptions;
+    }
 
-    @Override public ClusterStatus clusterStatus() { return cluster.get(); }
+    @Override
+    public ClusterStatus clusterStatus() {
+        return cluster.get();
+    }
 
-    @Override public NodeStatus status() { throw new UnsupportedOperationException("groups do not read the status of the store"); }
+    @Override
+    public NodeStatus status() {
+        throw new UnsupportedOperationException("groups do not read the status of the store");
+    }
 
-    @Override public void close() { subscriptions.close(); }
+    @Override
+    public void close() {
+        subscriptions.close();
+    }
 }

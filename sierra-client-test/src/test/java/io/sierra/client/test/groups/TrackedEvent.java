@@ -1,7 +1,8 @@
 package io.sierra.client.test.groups;
 
-import java.util.Queue;
 import java.util.ArrayDeque;
+import java.util.Queue;
+
 /** An event, and what the workers and the operator have done with the event. */
 final class TrackedEvent {
     static final long NEVER = Long.MAX_VALUE / 2;
@@ -44,9 +45,19 @@ final class TrackedEvent {
     /** True while the operator knows that the event is parked. */
     boolean isParked;
 
-    TrackedEvent(String stream, int version, int partitionId, long sequence) { this.stream = stream; this.version = version; this.partitionId = partitionId; this.sequence = sequence; }
+    TrackedEvent(String stream, int version, int partitionId, long sequence) {
+        this.stream = stream;
+        this.version = version;
+        this.partitionId = partitionId;
+        this.sequence = sequence;
+    }
 
-    boolean mayBeParked(int maxDeliveries) { return wasParkRequested || (maxDeliveries > 0 && possibleFailures >= maxDeliveries); }
+    boolean mayBeParked(int maxDeliveries) {
+        return wasParkRequested || (maxDeliveries > 0 && possibleFailures >= maxDeliveries);
+    }
 
-    @Override public String toString() { return "%s@%d(%d/%d)".formatted(stream, version, partitionId, sequence); }
+    @Override
+    public String toString() {
+        return "%s@%d(%d/%d)".formatted(stream, version, partitionId, sequence);
+    }
 }

@@ -1,8 +1,9 @@
 package io.sierra.client.test.groups;
 
-import java.util.List;
 import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.test.runtime.Scheduler;
+import java.util.List;
+
 /** A member of the group, which runs on its own thread until a deployment stops the member. */
 abstract class Worker {
     /** What happens to a worker at its next event. */
@@ -24,20 +25,31 @@ abstract class Worker {
     Incident incident = Incident.NONE;
 
     Worker(String name, Model model, Cluster cluster) {
-        this.name = name; this.model = model; this.cluster = cluster;
+        this.name = name;
+        this.model = model;
+        this.cluster = cluster;
         this.pageSize = Math.max(Choices.oneOf(List.of(1, 4, 20)), model.setup.burstStreams() / 5);
     }
 
     /** Works until {@link #isStopping}, and then leaves the group. */
     abstract void run();
 
-    final Incident takeIncident() { Incident taken = incident; incident = Incident.NONE; return taken; }
+    final Incident takeIncident() {
+        Incident taken = incident;
+        incident = Incident.NONE;
+        return taken;
+    }
 
     /** Calls the handler, or releases the event if the worker is stopping. */
     final void process(Delivery delivery) {
-        if (isStopping) { delivery.end(Outcome.RELEASE); return; }
+        if (isStopping) {
+            delivery.end(Outcome.RELEASE);
+            return;
+        }
         model.handle(delivery);
-        if (handlerMillis > 0) { Scheduler.sleep(Choices.between(0, Math.min(handlerMillis, 1_000 / pageSize))); }
+        if (handlerMillis > 0) {
+            Scheduler.sleep(Choices.between(0, Math.min(handlerMillis, 1_000 / pageSize)));
+        }
     }
 
     final void hang() {

@@ -1,6 +1,5 @@
 package io.sierra.client.test.runtime;
 
-
 import java.util.List;
 
 /** Random choices that follow the seed. */
@@ -15,6 +14,8 @@ public final class Choices {
         return Scheduler.random().nextInt(cases) == 0;
     }
 
-/** Returns a number between two bounds, both included. */
-public static int between(int min, int max) { return Scheduler.random().nextInt(min, max + 1); }
+    /** Returns a number between two bounds, both included. */
+    public static int between(int min, int max) {
+        return Scheduler.random().nextInt(min, max + 1);
+    }
 }

@@ -12,9 +12,11 @@ public final class Monitors {
         int holds;
         long notifications;
 
-        boolean isHeld() { return holds > 0 && Thread.currentThread().equals(owner); }
+        boolean isHeld() {
+            return holds > 0 && Thread.currentThread().equals(owner);
+        }
 
-void acquire(int count) {
+        void acquire(int count) {
             if (holds == 0 ? Scheduler.process().switchesAtLock() : !isHeld()) {
                 Scheduler.await(() -> holds == 0);
             }
@@ -44,9 +46,11 @@ void acquire(int count) {
         monitor.acquire(holds);
     }
 
-    static boolean isHeld(Object lock) { return of(lock).isHeld(); }
+    static boolean isHeld(Object lock) {
+        return of(lock).isHeld();
+    }
 
-static void signalAll(Object lock) {
+    static void signalAll(Object lock) {
         of(lock).notifications++;
     }
 }

@@ -40,9 +40,11 @@ import java.util.stream.Stream;
  * and the simulated sockets and executors. The client therefore needs no hooks for tests.
  */
 public final class RewritingClassLoader extends ClassLoader {
-    private static final RewritingClassLoader INSTANCE = new RewritingClassLoader(JdkSubstitutes.class);
-private static final RewritingClassLoader FOR_SERVERS = new RewritingClassLoader(JdkSubstitutes.class, ServerSubstitutes.class);
-private static final Map<ClassDesc, ClassDesc> SUBCLASSES =
+    private static final RewritingClassLoader INSTANCE =
+            new RewritingClassLoader(JdkSubstitutes.class);
+    private static final RewritingClassLoader FOR_SERVERS =
+            new RewritingClassLoader(JdkSubstitutes.class, ServerSubstitutes.class);
+    private static final Map<ClassDesc, ClassDesc> SUBCLASSES =
             Map.of(
                     describe(Socket.class), describe(SimulatedSocket.class),
                     describe(ServerSocket.class), describe(SimulatedServerSocket.class),
@@ -60,9 +62,11 @@ private static final Map<ClassDesc, ClassDesc> SUBCLASSES =
 
     private RewritingClassLoader(Class<?>... sources) {
         super(RewritingClassLoader.class.getClassLoader());
-        Stream.of(sources).forEach(this::addSubstitutes); }
+        Stream.of(sources).forEach(this::addSubstitutes);
+    }
 
-private void addSubstitutes(Class<?> source) { for (Method method : source.getMethods()) {
+    private void addSubstitutes(Class<?> source) {
+        for (Method method : source.getMethods()) {
             JdkSubstitutes.Replaces replaced = method.getAnnotation(JdkSubstitutes.Replaces.class);
             if (replaced != null) {
                 List<ClassDesc> parameters =
@@ -71,7 +75,11 @@ private void addSubstitutes(Class<?> source) { for (Method method : source.getMe
                                 .toList();
                 substitutes.put(
                         new Call(describe(replaced.value()), method.getName(), parameters),
-                        MethodHandleDesc.ofMethod(DirectMethodHandleDesc.Kind.STATIC, describe(source), method.getName(), MethodTypeDesc.of(describe(method.getReturnType()), parameters)));
+                        MethodHandleDesc.ofMethod(
+                                DirectMethodHandleDesc.Kind.STATIC,
+                                describe(source),
+                                method.getName(),
+                                MethodTypeDesc.of(describe(method.getReturnType()), parameters)));
             }
         }
     }
@@ -82,9 +90,11 @@ private void addSubstitutes(Class<?> source) { for (Method method : source.getMe
     }
 
     /** Like {@link #copyOf}, for code that runs servers and needs {@link ServerSubstitutes}. */
-public static Class<?> serverCopyOf(Class<?> type) throws ClassNotFoundException { return FOR_SERVERS.loadClass(type.getName()); }
+    public static Class<?> serverCopyOf(Class<?> type) throws ClassNotFoundException {
+        return FOR_SERVERS.loadClass(type.getName());
+    }
 
-@Override
+    @Override
     protected synchronized Class<?> loadClass(String name, boolean resolve)
             throws ClassNotFoundException {
         if (!name.startsWith("io.sierra.") || name.startsWith(getClass().getPackageName())) {
@@ -166,7 +176,8 @@ public static Class<?> serverCopyOf(Class<?> type) throws ClassNotFoundException
                 call.opcode() == Opcode.INVOKESTATIC
                         ? call.typeSymbol()
                         : call.typeSymbol().insertParameterTypes(0, owner);
-        DirectMethodHandleDesc substitute = substitutes.get(new Call(owner, name, type.parameterList()));
+        DirectMethodHandleDesc substitute =
+                substitutes.get(new Call(owner, name, type.parameterList()));
         if (substitute != null) {
             out.invokestatic(substitute.owner(), name, substitute.invocationType());
         } else if (name.equals(ConstantDescs.INIT_NAME)) {
@@ -185,7 +196,8 @@ public static Class<?> serverCopyOf(Class<?> type) throws ClassNotFoundException
                                     method.methodName(),
                                     method.invocationType().parameterList()));
             if (substitute != null) {
-                return substitute;}
+                return substitute;
+            }
         }
         return argument;
     }

@@ -1,21 +1,22 @@
 package io.sierra.client.test.runtime;
 
 import java.time.Duration;
-import java.util.concurrent.Delayed;
-import java.util.concurrent.CompletableFuture;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Delayed;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
-/** Replaces the JDK's thread pools. The future of a scheduled task only serves to cancel the task. */
+/**
+ * Replaces the JDK's thread pools. The future of a scheduled task only serves to cancel the task.
+ */
 public final class SimulatedExecutor extends ScheduledThreadPoolExecutor {
     /** Periodic tasks run late, or idle timers would take most of a run's time. */
     private static final long MIN_PERIOD_MILLIS = 250;
@@ -29,16 +30,27 @@ public final class SimulatedExecutor extends ScheduledThreadPoolExecutor {
 
     private record Job(long dueNanos, long number, Runnable task) {}
 
-    private static final class Timer extends CompletableFuture<Void> implements ScheduledFuture<Void> {
-private final long dueNanos;
+    private static final class Timer extends CompletableFuture<Void>
+            implements ScheduledFuture<Void> {
+        private final long dueNanos;
 
-Timer(long dueNanos) { this.dueNanos = dueNanos; }
+        Timer(long dueNanos) {
+            this.dueNanos = dueNanos;
+        }
 
-@Override public long getDelay(TimeUnit unit) { return unit.convert(Duration.ofNanos(dueNanos - Scheduler.nowNanos())); }
+        @Override
+        public long getDelay(TimeUnit unit) {
+            return unit.convert(Duration.ofNanos(dueNanos - Scheduler.nowNanos()));
+        }
 
-@Override public int compareTo(Delayed other) { return Long.compare(getDelay(TimeUnit.NANOSECONDS), other.getDelay(TimeUnit.NANOSECONDS)); } }
+        @Override
+        public int compareTo(Delayed other) {
+            return Long.compare(
+                    getDelay(TimeUnit.NANOSECONDS), other.getDelay(TimeUnit.NANOSECONDS));
+        }
+    }
 
-SimulatedExecutor(int threads) {
+    SimulatedExecutor(int threads) {
         super(threads);
     }
 
@@ -63,7 +75,15 @@ SimulatedExecutor(int threads) {
 
     @Override
     public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-        Timer timer = new Timer(Scheduler.nowNanos() + unit.toNanos(delay)); add(() -> { if (timer.complete(null)) { task.run(); } }, unit.toNanos(delay)); return timer;
+        Timer timer = new Timer(Scheduler.nowNanos() + unit.toNanos(delay));
+        add(
+                () -> {
+                    if (timer.complete(null)) {
+                        task.run();
+                    }
+                },
+                unit.toNanos(delay));
+        return timer;
     }
 
     @Override
@@ -108,9 +128,11 @@ SimulatedExecutor(int threads) {
         workers--;
     }
 
-    boolean isIdle() { return workers == 0; }
+    boolean isIdle() {
+        return workers == 0;
+    }
 
-@Override
+    @Override
     public void shutdown() {
         jobs.removeIf(job -> job.dueNanos() > Scheduler.nowNanos());
         super.shutdown();

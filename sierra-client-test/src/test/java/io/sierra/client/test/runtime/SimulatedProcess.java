@@ -22,9 +22,9 @@ public final class SimulatedProcess {
     public double storageFailureRate;
 
     /** Another thread may run before one in this many acquisitions of a free lock. */
-public int locksPerSwitch = 1;
+    public int locksPerSwitch = 1;
 
-/** Receives the log messages instead of the JDK's logger. */
+    /** Receives the log messages instead of the JDK's logger. */
     public @Nullable BiConsumer<System.Logger.Level, String> log;
 
     final long clockOffsetNanos;
@@ -72,5 +72,7 @@ public int locksPerSwitch = 1;
         return Scheduler.random().nextDouble() < storageFailureRate;
     }
 
-boolean switchesAtLock() { return locksPerSwitch == 1 || Scheduler.random().nextInt(locksPerSwitch) == 0; }
+    boolean switchesAtLock() {
+        return locksPerSwitch == 1 || Scheduler.random().nextInt(locksPerSwitch) == 0;
+    }
 }

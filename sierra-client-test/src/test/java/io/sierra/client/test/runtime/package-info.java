@@ -1,6 +1,6 @@
 /**
- * Runs the unchanged client or server on a simulated clock, with a seeded thread schedule and a simulated
- * network. Start with {@link io.sierra.client.test.runtime.Scheduler} and {@link
+ * Runs the unchanged client or server on a simulated clock, with a seeded thread schedule and a
+ * simulated network. Start with {@link io.sierra.client.test.runtime.Scheduler} and {@link
  * io.sierra.client.test.runtime.RewritingClassLoader}.
  */
 @NullMarked

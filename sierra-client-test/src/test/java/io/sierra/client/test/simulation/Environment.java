@@ -1,9 +1,9 @@
 package io.sierra.client.test.simulation;
 
-import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.SierraClient;
 import io.sierra.client.test.InMemoryNode;
 import io.sierra.client.test.TestDatabases;
+import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.test.runtime.Scheduler;
 import io.sierra.client.test.runtime.SimulatedDatabase;
 import io.sierra.client.test.runtime.SimulatedProcess;

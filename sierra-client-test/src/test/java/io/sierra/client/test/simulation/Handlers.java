@@ -1,8 +1,8 @@
 package io.sierra.client.test.simulation;
 
-import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.Recorded;
 import io.sierra.client.internal.sql.SqlDatabase;
+import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.test.runtime.Scheduler;
 import io.sierra.client.test.runtime.SimulatedDatabase;
 import java.sql.Connection;

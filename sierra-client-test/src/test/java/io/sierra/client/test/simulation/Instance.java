@@ -1,10 +1,10 @@
 package io.sierra.client.test.simulation;
 
-import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.Processor;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.internal.sql.SqlDatabase;
+import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.test.runtime.Scheduler;
 import io.sierra.client.test.runtime.SimulatedDatabase;
 import io.sierra.client.test.runtime.SimulatedProcess;

@@ -1,9 +1,9 @@
 package io.sierra.client.test.simulation;
 
-import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.MissedEvents;
 import io.sierra.client.ParkedEvents;
 import io.sierra.client.Subscription;
+import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.test.runtime.Scheduler;
 import java.time.Duration;
 import java.util.HashSet;

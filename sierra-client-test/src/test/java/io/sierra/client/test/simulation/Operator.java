@@ -1,9 +1,9 @@
 package io.sierra.client.test.simulation;
 
-import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.ParkedEvents;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
 import io.sierra.client.internal.sql.SqlDatabase;
+import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.test.runtime.Scheduler;
 import io.sierra.client.test.runtime.SimulatedDatabase;
 import io.sierra.protocol.version.ExpectedVersion;

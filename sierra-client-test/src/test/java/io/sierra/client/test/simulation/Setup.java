@@ -1,7 +1,7 @@
 package io.sierra.client.test.simulation;
 
-import io.sierra.client.test.runtime.Choices;
 import io.sierra.client.MissedEvents;
+import io.sierra.client.test.runtime.Choices;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
