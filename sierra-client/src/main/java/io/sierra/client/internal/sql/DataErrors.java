@@ -10,14 +10,12 @@ final class DataErrors {
     private static final List<String> STATE_PREFIXES =
             List.of(
                     "01", // warning, such as a truncation
-                    "02", // no row for a value
                     "20", // no CASE branch for a value
                     "21", // several rows for a value
                     "22", // invalid value
                     "23", // constraint
                     "25P02", // an earlier error that the handler has swallowed
                     "27", // a trigger has already changed the row
-                    "2F005", // no RETURN for a value
                     "39004", // null value in a routine
                     "44", // view check
                     "45", // SIGNAL in a routine or trigger
@@ -36,16 +34,29 @@ final class DataErrors {
     private static final Pattern DATABASE_LIMIT =
             Pattern.compile("wraparound|VACUUM|(?i:multixact)|NOTIFY|4294967295");
 
+    private static final String SYNTAX_ERROR = "42601";
+
+    /** PostgreSQL reports a malformed value of these types like a malformed statement. */
+    private static final Pattern PARSED_TYPE =
+            Pattern.compile("in ts(query|vector):|jsonpath input");
+
     private DataErrors() {}
 
     static boolean includes(SQLException failure) {
         String state = Objects.toString(failure.getSQLState(), "");
         if (state.equals(LIMIT_EXCEEDED)) {
-            // The message of a batch quotes the statement's values, unlike the server's error.
-            SQLException error = Objects.requireNonNullElse(failure.getNextException(), failure);
-            return !DATABASE_LIMIT.matcher(String.valueOf(error.getMessage())).find();
+            return !DATABASE_LIMIT.matcher(serverMessage(failure)).find();
+        }
+        if (state.equals(SYNTAX_ERROR)) {
+            return PARSED_TYPE.matcher(serverMessage(failure)).find();
         }
         return STATE_PREFIXES.stream().anyMatch(state::startsWith)
                 || MySqlErrors.isDataError(failure);
+    }
+
+    /** Avoids the message of a batch, which quotes the statement and its values. */
+    private static String serverMessage(SQLException failure) {
+        return String.valueOf(
+                Objects.requireNonNullElse(failure.getNextException(), failure).getMessage());
     }
 }

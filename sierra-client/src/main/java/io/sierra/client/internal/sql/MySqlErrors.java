@@ -38,7 +38,7 @@ final class MySqlErrors {
             case 1526, 1591, 1748 -> true; // no table partition for the value
             case 1256, 1260, 1301, 1648, 1713 -> true; // value too large
             case 3905, 3906 -> true; // array too large for a multi-valued index
-            case 1456, 3008, 3636 -> true; // cascade or recursion too deep
+            case 3008, 3636 -> true; // cascade or recursion too deep
             case 1258, 1259, 1882, 3513, 3514 -> true; // compressed, encrypted or binary operand
             case 3069, 3070, 3071, 3072, 3073, 3672, 3908 -> true; // JSON and GeoJSON
             case 3033, 3034, 3055, 3122, 3134, 3643 -> true; // geometry

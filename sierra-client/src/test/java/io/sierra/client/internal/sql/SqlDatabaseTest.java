@@ -97,6 +97,9 @@ class SqlDatabaseTest {
     @CsvSource({
         "54000, 0, index row size 4016 exceeds btree version 4 maximum 2704, true",
         "54001, 0, stack depth limit exceeded, true",
+        "42601, 0, syntax error in tsquery: a b, true",
+        "42601, 0, syntax error at or near to_tsquery, false",
+        "2F005, 0, control reached end of trigger procedure without RETURN, false",
         "20000, 0, case not found, true",
         "42000, 1118, Row size too large, true",
         "42000, 1172, Result consisted of more than one row, true",
