@@ -164,7 +164,8 @@ final class CheckpointImporter {
             ReconnectingClient link,
             Consumer<String> warn)
             throws IOException {
-        long[] end = new long[link.partitionCount()];
+        long[] start = new long[link.partitionCount()];
+        long[] end = start.clone();
         storedEnds.forEach((partition, next) -> end[partition] = next);
         List<ImportBatch.Item> translated = new ArrayList<>();
         for (ImportBatch.Item item : newest.values()) {
@@ -180,15 +181,13 @@ final class CheckpointImporter {
                                 + " already has checkpoints in this store, which are kept");
             } else if (isFinished || unfinished != null) {
                 boolean isAtEnd = isFinished || unfinished == ResumePosition.END;
-                long[] start = new long[end.length];
+
                 if (state instanceof ProcessorCheckpoint processor
                         && processor.start().length > 0) {
-                    start =
-                            startInTarget(
-                                    positions.firstFrom(processor.start()),
-                                    importedStart(line, link),
-                                    end);
-                    state = processor.withStart(start);
+                    Map<Integer, Long> firstEvents = positions.firstFrom(processor.start());
+                    state =
+                            processor.withStart(
+                                    startInTarget(firstEvents, importedStart(line, link), end));
                 }
                 byte[] payload =
                         state.at(

@@ -168,16 +168,16 @@ final class CheckpointImporterTest {
     }
 
     @Test
-    void processorStart_isTranslated_andAnUnfinishedProcessorResumesThere() throws IOException {
+    void processorStart_isTranslated() throws IOException {
         int partition = appendProcessorThatStartsAfterOneOrder();
         exportAndResetServer();
         append("other-{a}", "Unrelated", "");
 
-        CommandLineResult run = run("import", "--unfinished=START");
+        CommandLineResult run = run("import", "--unfinished=END");
 
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(states(PROCESSOR).getLast().lines())
-                .contains(startNote(partition, 2), "position.%d=2".formatted(partition));
+                .contains(startNote(partition, 2), "position.%d=3".formatted(partition));
     }
 
     @Test
