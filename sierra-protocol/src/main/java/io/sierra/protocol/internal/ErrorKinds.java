@@ -7,6 +7,12 @@ public final class ErrorKinds {
     /** The start of the reply to a command that the server's release does not have. */
     public static final String UNKNOWN_COMMAND = "ERR unknown command";
 
+    /** The reply with which a server closes a connection beyond its limit. */
+    public static final String TOO_MANY_CLIENTS = "ERR max number of clients reached";
+
+    /** Marks each {@code DBOPFAILED} that ends when the disk accepts writes. Clients match it. */
+    private static final String APPENDS_RESUME = "appends resume when";
+
     /** Codes that mean that the command had no effect and may succeed on retry. */
     public static final Set<String> TEMPORARY =
             Set.of(
@@ -24,5 +30,10 @@ public final class ErrorKinds {
 
     public static boolean isUnknownCommand(String error) {
         return error.startsWith(UNKNOWN_COMMAND);
+    }
+
+    /** Returns true if nothing was written, because the disk is full or unwritable for now. */
+    public static boolean isDiskFull(String error) {
+        return error.startsWith("DBOPFAILED ") && error.contains(APPENDS_RESUME);
     }
 }

@@ -8,6 +8,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.util.concurrent.EventExecutor;
+import io.sierra.protocol.internal.ErrorKinds;
 import io.sierra.server.info.LoopMetrics;
 import io.sierra.server.tls.TlsContext;
 import java.nio.charset.StandardCharsets;
@@ -16,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates a {@link ClientConnection} for each socket, up to the connection limit. */
 final class ConnectionAcceptor extends ChannelInitializer<Channel> {
-    private static final String TOO_MANY = "ERR max number of clients reached";
 
     private final FrontEnd frontEnd;
     private final ChannelGroup clients;
@@ -54,7 +54,7 @@ final class ConnectionAcceptor extends ChannelInitializer<Channel> {
     protected void initChannel(Channel channel) {
         if (!frontEnd.metrics().tryConnect(frontEnd.options().maxConnections())) {
             if (tls == null) {
-                channel.pipeline().addLast(new RejectionHandler(TOO_MANY));
+                channel.pipeline().addLast(new RejectionHandler(ErrorKinds.TOO_MANY_CLIENTS));
             } else {
                 channel.close(); // an error reply would need a TLS handshake first
             }

@@ -47,7 +47,9 @@ final class ErrorCatalog {
                             "DBOPFAILED",
                             "The storage engine rejected the append.",
                             "After you fix the cause",
-                            ""),
+                            "If the message contains `appends resume when`, the disk is full or"
+                                + " temporarily unwritable, and a later retry can succeed. These"
+                                + " words are stable. Every other `DBOPFAILED` is permanent."),
                     new Code(
                             "DENIED",
                             "The server does not accept this connection.",

@@ -217,7 +217,9 @@ final class ImportExportTest {
     void import_diskStaysFull_reportsDiskErrorNotVersionConflict() throws Exception {
         AtomicInteger appends = new AtomicInteger();
         server.rejectAppends = _ -> appends.incrementAndGet() == 1;
-        server.error = "DBOPFAILED database operation failed: disk full, 0 bytes are left";
+        server.error =
+                "DBOPFAILED database operation failed: disk full, 0 bytes are left; nothing was"
+                        + " written, appends resume when disk space is available";
 
         CommandLineResult run =
                 importFile(write(line("a", 0), line("a", 1), line("a", 2)), "--retry-seconds", "0");

@@ -1,6 +1,7 @@
 package io.sierra.server.cli.transfer.internal.remote;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.internal.ErrorKinds;
 import io.sierra.protocol.reply.ErrorCode;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.transfer.RemoteServer;
@@ -21,9 +22,7 @@ public final class ReconnectingClient implements AutoCloseable {
     private static final long FIRST_PAUSE_MILLIS = 50;
     private static final long MAX_PAUSE_MILLIS = 2_000;
 
-    /** Message fragments that identify temporary errors without an error code of their own. */
-    private static final List<String> DISK_FULL =
-            List.of("database operation failed: disk full", "gets no room on the disk");
+    private static final String ABORTED = ErrorCode.EXECABORT + " ";
 
     private final RemoteServer server;
     private final Duration reconnectTimeout;
@@ -164,9 +163,13 @@ public final class ReconnectingClient implements AutoCloseable {
     }
 
     public static boolean isTemporary(RespValue.Failed error) {
+        if (error.message().startsWith(ABORTED)) {
+            return isTemporary(new RespValue.Failed(error.message().substring(ABORTED.length())));
+        }
         return ErrorCode.isTemporary(error.code())
                 || ErrorCode.isOutcomeUnknown(error.code())
-                || DISK_FULL.stream().anyMatch(error.message()::contains);
+                || ErrorKinds.isDiskFull(error.message())
+                || error.message().startsWith(ErrorKinds.TOO_MANY_CLIENTS);
     }
 
     static long nextPause(long pauseMillis) {
