@@ -3,104 +3,182 @@ package sierradb
 import (
 	"context"
 	"errors"
-	"fmt"
-	"log/slog"
-	"math/rand/v2"
-	"regexp"
-	"strings"
+	"net"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
+	"github.com/redis/go-redis/v9/maintnotifications"
 )
 
+const (
+	defaultDialTimeout = 2 * time.Second
+	// defaultSocketTimeout exceeds the ten seconds for which a node waits for an election.
+	defaultSocketTimeout = 12 * time.Second
+)
+
+// A command is a command's name and arguments.
 type command = []any
 
-var temporary = regexp.MustCompile(`^(CONNECTION|UNKNOWN|WRITEERR|TRYAGAIN|CLUSTERDOWN|MAILBOXFULL|ACTORSTOPPED|ERR max number) `)
-var fullDisk = regexp.MustCompile(`^DBOPFAILED .* appends resume when `) // fails a write, but only pauses a worker
-
-// once keeps go-redis from resending a command, which would hide an unknown outcome.
-type once struct{ *redis.Cmd }
-
-func (once) NoRetry() bool { return true }
-
-// send pipelines commands, and returns their replies or the first error. It outlasts the context by at most grace.
-func (s *Store) send(ctx context.Context, grace time.Duration, commands ...command) (replies []any, err error) {
-	pipeline, done := s.redis.Pipeline(), make(chan error, 2)
-	for _, each := range commands {
-		_ = pipeline.Process(ctx, once{redis.NewCmd(ctx, each...)})
-	}
-	results := pipeline.Cmds()
-	go func() { _, err := pipeline.Exec(ctx); done <- err }() // go-redis ignores the context while it reads
-	defer context.AfterFunc(ctx, func() { time.Sleep(grace); done <- ctx.Err() })()
-	err = <-done
-	for i := 0; i < len(results) && (err == nil || err == redis.Nil); i++ {
-		replies, err = append(replies, results[i].(once).Val()), results[i].Err()
-	}
-	switch code, message, _ := strings.Cut(strings.TrimPrefix(fmt.Sprint(err), "EXECABORT "), " "); {
-	case err == nil || err == redis.Nil:
-		return replies, nil
-	case errors.Is(err, redis.ErrClosed):
-		return nil, err
-	case !errors.As(err, new(redis.Error)):
-		return nil, fmt.Errorf("CONNECTION %w", err)
-	case code == "DIVERGED":
-		return nil, fmt.Errorf("%w: %s", ErrDiverged, message)
-	case code == "WRONGVER":
-		wrong := &WrongVersionError{Current: Empty}
-		_, _ = fmt.Sscanf(message, "current stream version is %d", &wrong.Current)
-		_, wrong.Stream, _ = strings.Cut(message, " and stream id ")
-		return nil, wrong
-	default:
-		return nil, &Error{code, message}
-	}
+// A connection carries one request at a time to one node.
+type connection interface {
+	// roundTrip pipelines commands once, and returns their replies or the first error. It returns when ctx ends.
+	roundTrip(ctx context.Context, commands []command) ([]any, error)
+	// guardsTransactions reports whether the server is known to reject the commands that follow a rejected MULTI.
+	guardsTransactions(ctx context.Context) (bool, error)
+	// close is safe to call at any time, from any goroutine.
+	close()
+	isClosed() bool
 }
 
-// retry sends commands until they succeed or the context ends.
-func (s *Store) retry(ctx context.Context, grace time.Duration, commands ...command) ([]any, error) {
-	if ctx.Err() != nil {
-		return nil, &RetryTimeoutError{false, ctx.Err()}
+// A socket is a connection that the store owns. Each socket has a go-redis client to itself, because closing the client
+// is the only way to interrupt a request.
+type socket struct {
+	client  *redis.Client
+	closed  atomic.Bool
+	ready   atomic.Bool // whether the handshake is complete, before which no request is sent
+	probed  bool        // whether guarded has been determined since the handshake
+	guarded bool
+}
+
+// newSocket returns a socket that connects on first use, and whose commands block for at most the given time.
+func newSocket(settings *redis.Options, block time.Duration) *socket {
+	s := &socket{}
+	options := socketOptions(settings)
+	options.ReadTimeout += block
+
+	dial := settings.Dialer
+	if dial == nil {
+		dial = redis.NewDialer(options)
 	}
-	for attempt, writes := 0, commands[0][0] == "MULTI" && len(commands) > 2; ; attempt++ {
-		replies, err := s.send(ctx, grace, commands...)
-		if err == nil || !temporary.MatchString(err.Error()) && (writes || !fullDisk.MatchString(err.Error())) {
-			if err != nil && writes && attempt > 0 && !errors.As(err, new(*WrongVersionError)) {
-				err = &RetryTimeoutError{true, err} // only a conflict proves that no earlier attempt was stored
+	options.Dialer = func(ctx context.Context, network, address string) (net.Conn, error) {
+		s.ready.Store(false)
+		return dial(ctx, network, address)
+	}
+	options.OnConnect = func(ctx context.Context, conn *redis.Conn) error {
+		if settings.OnConnect != nil {
+			if err := settings.OnConnect(ctx, conn); err != nil {
+				return err
 			}
-			return replies, err
-		} else if attempt == 0 && ctx.Err() == nil {
-			slog.Warn("sierradb: retrying", "error", err)
 		}
-		if err := pause(ctx, attempt, err.Error(), writes); err != nil {
-			return nil, err
-		}
-	}
-}
-
-func pause(ctx context.Context, attempt int, reason string, writes bool) error {
-	select {
-	case <-ctx.Done():
-		return &RetryTimeoutError{writes, fmt.Errorf("%w: %s", ctx.Err(), reason)}
-	case <-time.After(rand.N(8 * time.Millisecond << min(attempt, 6))):
+		s.probed = false
+		s.ready.Store(true)
 		return nil
 	}
+	s.client = redis.NewClient(options)
+	return s
 }
 
-// field reads from a map, which RESP2 sends as a flat array.
-func field(reply any, key string) any {
-	for flat, _ := reply.([]any); len(flat) > 0; flat = flat[2:] {
-		if flat[0] == key {
-			return flat[1]
+// socketOptions copies the settings that concern one connection. Pooling and retrying are the store's job.
+func socketOptions(settings *redis.Options) *redis.Options {
+	return &redis.Options{
+		Network:   settings.Network,
+		Addr:      settings.Addr,
+		TLSConfig: settings.TLSConfig,
+		Protocol:  settings.Protocol,
+		DB:        settings.DB,
+		Limiter:   settings.Limiter,
+
+		Username:                     settings.Username,
+		Password:                     settings.Password,
+		AuthEmptyPassword:            settings.AuthEmptyPassword,
+		CredentialsProvider:          settings.CredentialsProvider,
+		CredentialsProviderContext:   settings.CredentialsProviderContext,
+		StreamingCredentialsProvider: settings.StreamingCredentialsProvider,
+
+		ClientName:      settings.ClientName,
+		DisableIdentity: settings.DisableIdentity,
+		IdentitySuffix:  settings.IdentitySuffix,
+
+		DialTimeout:     positiveOr(settings.DialTimeout, defaultDialTimeout),
+		ReadTimeout:     positiveOr(settings.ReadTimeout, defaultSocketTimeout),
+		WriteTimeout:    positiveOr(settings.WriteTimeout, defaultSocketTimeout),
+		ConnMaxIdleTime: settings.ConnMaxIdleTime,
+		ConnMaxLifetime: settings.ConnMaxLifetime,
+
+		PoolSize:                 1,
+		PipelinePoolSize:         -1,
+		MaxRetries:               -1,
+		DialerRetries:            1,
+		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
+	}
+}
+
+func positiveOr[T int | time.Duration](value, fallback T) T {
+	if value > 0 {
+		return value
+	}
+	return fallback
+}
+
+func (s *socket) roundTrip(ctx context.Context, commands []command) ([]any, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, &connectionError{cause: err}
+	}
+	stop := context.AfterFunc(ctx, s.close)
+	replies, err := pipeline(ctx, s.client, commands)
+	if !stop() {
+		s.close() // the interruption may not have run yet, and must not hit the next request
+	}
+	if lost, ok := err.(*connectionError); ok {
+		lost.sent = s.ready.Load()
+		if s.isClosed() {
+			lost.cause = errors.New("no reply from " + s.client.Options().Addr)
 		}
+		s.close()
 	}
-	return reply.(map[any]any)[key]
+	return replies, err
 }
 
-// number reads an integer. Null is the version of an empty stream.
-func number(reply any) int64 {
-	if reply == nil {
-		return Empty
+func (s *socket) guardsTransactions(ctx context.Context) (bool, error) {
+	if !s.probed {
+		guarded, err := probeGuard(ctx, s)
+		if err != nil {
+			return false, err
+		}
+		s.probed, s.guarded = true, guarded
 	}
-	return reply.(int64)
+	return s.guarded, nil
 }
 
-func flag(reply any) bool { return reply == true || reply == int64(1) }
+func (s *socket) close() {
+	if !s.closed.Swap(true) {
+		_ = s.client.Close() // nothing depends on a clean disconnect
+	}
+}
+
+func (s *socket) isClosed() bool { return s.closed.Load() }
+
+// singleAttempt keeps go-redis from resending a command, which would hide an unknown outcome.
+type singleAttempt struct{ *redis.Cmd }
+
+func (singleAttempt) NoRetry() bool { return true }
+
+// pipeline sends commands through go-redis, and converts the first error.
+func pipeline(ctx context.Context, client redis.Cmdable, commands []command) ([]any, error) {
+	pipe := client.Pipeline()
+	results := make([]*redis.Cmd, len(commands))
+	for i, words := range commands {
+		results[i] = redis.NewCmd(ctx, words...)
+		_ = pipe.Process(ctx, singleAttempt{results[i]}) // only queues the command
+	}
+	if _, err := pipe.Exec(ctx); err != nil && err != redis.Nil {
+		return nil, convertError(err)
+	}
+	replies := make([]any, len(results))
+	for i, result := range results {
+		reply, err := result.Result()
+		if err != nil && err != redis.Nil {
+			return nil, convertError(err)
+		}
+		replies[i] = reply
+	}
+	return replies, nil
+}
+
+func convertError(err error) error {
+	if reply, ok := errors.AsType[redis.Error](err); ok {
+		return parseError(reply.Error())
+	}
+	return &connectionError{cause: err, sent: true}
+}

@@ -3,32 +3,61 @@ package sierradb
 import (
 	"errors"
 	"fmt"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
 )
 
-// ErrDiverged means that the store no longer has the events that a token has passed. Rebuild from an empty token.
-var ErrDiverged = errors.New("the store has diverged")
+// Match these errors with [errors.Is].
+var (
+	// ErrClosed means that the store has been closed.
+	ErrClosed = redis.ErrClosed
 
-// ErrTrimmed means that a decision has read a stream that lacks some of its events.
-var ErrTrimmed = errors.New("the stream lacks events: use ReadRemaining to decide without them")
+	// ErrDiskFull matches an [Error] with which the server refuses a write for lack of disk space or a working disk.
+	ErrDiskFull = errors.New("the server's disk is full")
 
-// Error is any other error of the store. Code is a word such as NOPERM.
-type Error struct{ Code, Message string }
+	// ErrDiverged means that the store no longer has the events that a token has passed. Rebuild from an empty token.
+	ErrDiverged = errors.New("the store has diverged")
+
+	// ErrKeyReused means that a request with the same key and another fingerprint has already completed.
+	ErrKeyReused = errors.New("the key belongs to another request: use a new key for each request")
+
+	// ErrReceiptErased means that a request with the same key has completed, but that its result has been erased.
+	ErrReceiptErased = errors.New("the request has already completed, but its result has been erased")
+
+	// ErrTrimmed means that a decision has read a stream that lacks some of the requested events.
+	ErrTrimmed = errors.New("the stream lacks events: use ReadRemaining to decide without them")
+
+	// ErrTxDone means that a [Tx] was used after its decision had returned.
+	ErrTxDone = errors.New("the transaction has finished: use a Tx only until its decision returns")
+)
+
+// Error is an error reply that has no type of its own, or an invalid argument.
+type Error struct {
+	Code    string // a word such as NOPERM or INVALIDARG
+	Message string
+}
 
 func (e *Error) Error() string { return e.Code + " " + e.Message }
 
-// WrongVersionError means that a stream is not at the expected version. Current may be [Empty].
+// Is lets [errors.Is] recognize [ErrDiskFull].
+func (e *Error) Is(target error) bool {
+	return target == ErrDiskFull && e.Code == "DBOPFAILED" && strings.Contains(e.Message, "appends resume when")
+}
+
+// WrongVersionError means that a stream is not at the expected version.
 type WrongVersionError struct {
 	Stream  string
-	Current int64
+	Current int64 // the stream's last version, or Empty
 }
 
 func (e *WrongVersionError) Error() string {
 	return fmt.Sprintf("WRONGVER stream %q is at version %d", e.Stream, e.Current)
 }
 
-// RetryTimeoutError means that the retries have ended. If OutcomeUnknown, the events may have been stored.
+// RetryTimeoutError means that the retries have ended. It wraps the error that ended them.
 type RetryTimeoutError struct {
-	OutcomeUnknown bool
+	OutcomeUnknown bool // whether the events may have been stored
 	cause          error
 }
 
@@ -39,4 +68,87 @@ func (e *RetryTimeoutError) Error() string {
 		return fmt.Sprint("the outcome is unknown: ", e.cause)
 	}
 	return fmt.Sprint("nothing was stored: ", e.cause)
+}
+
+// A connectionError means that a request got no reply.
+type connectionError struct {
+	cause error
+	sent  bool // whether the server may have received the request
+}
+
+func (e *connectionError) Unwrap() error { return e.cause }
+
+func (e *connectionError) Error() string { return "connection failed: " + e.cause.Error() }
+
+func invalidArgument(format string, args ...any) error {
+	return &Error{Code: "INVALIDARG", Message: fmt.Sprintf(format, args...)}
+}
+
+// parseError converts the text of an error reply.
+func parseError(text string) error {
+	code, message, _ := strings.Cut(strings.TrimPrefix(text, "EXECABORT "), " ")
+	switch code {
+	case "DIVERGED":
+		return fmt.Errorf("%w: %s", ErrDiverged, message)
+	case "WRONGVER":
+		conflict := &WrongVersionError{}
+		if _, err := fmt.Sscanf(message, "current stream version is %d", &conflict.Current); err != nil {
+			conflict.Current = Empty
+		}
+		_, conflict.Stream, _ = strings.Cut(message, " and stream id ")
+		return conflict
+	default:
+		return &Error{Code: code, Message: message}
+	}
+}
+
+// A failureKind determines whether a request is retried.
+type failureKind int
+
+const (
+	permanent failureKind = iota
+	temporary             // nothing was done
+	uncertain             // a write may have been stored
+	diskFull              // a write fails, and a consumer waits
+)
+
+func classify(err error) failureKind {
+	switch err := err.(type) {
+	case *connectionError:
+		if err.sent {
+			return uncertain
+		}
+		return temporary
+	case *Error:
+		return classifyReply(err)
+	default:
+		return permanent
+	}
+}
+
+func classifyReply(reply *Error) failureKind {
+	switch reply.Code {
+	case "ACTORSTOPPED", "CLUSTERDOWN", "INSUFFICIENTREPLICAS", "MAILBOXFULL", "TRYAGAIN":
+		return temporary
+	case "QUORUMFAILED", "TIMEOUT", "UNKNOWN", "WRITEERR":
+		return uncertain
+	case "ERR":
+		if strings.HasPrefix(reply.Message, "max number of clients") {
+			return temporary
+		}
+	}
+	if reply.Is(ErrDiskFull) {
+		return diskFull
+	}
+	return permanent
+}
+
+func isConflict(err error) bool {
+	_, ok := errors.AsType[*WrongVersionError](err)
+	return ok
+}
+
+func isRetryTimeout(err error) bool {
+	_, ok := errors.AsType[*RetryTimeoutError](err)
+	return ok
 }

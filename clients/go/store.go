@@ -1,70 +1,172 @@
-// Package sierradb runs decisions, feeds and workers for SierraDB on a go-redis connection. Start with [New].
 package sierradb
 
 import (
-	"cmp"
 	"context"
 	"errors"
+	"net/url"
+	"strings"
 
 	"github.com/redis/go-redis/v9"
 )
 
-// Empty and Any are the expected versions for a stream without events, and for an unconditional append.
-const Empty, Any int64 = -1, -2
+// Special values for the expected version of [Store.Append].
+const (
+	Empty int64 = -1 // the stream has no events
+	Any   int64 = -2 // the append is unconditional
+)
 
-// Store is an event store, safe for concurrent use. Each call retries until its context ends.
-type Store struct{ redis redis.Cmdable }
-
-// New wraps a client from redis.NewClient.
-func New(client redis.Cmdable) *Store { return &Store{client} }
-
-func (s *Store) begin(ctx context.Context) *Tx {
-	return &Tx{ctx: ctx, store: s, versions: map[string]int64{}}
+// Store is an event store. It is safe for concurrent use. Each call retries until its context ends.
+type Store struct {
+	cluster  *cluster
+	origin   *redis.Client   // the client whose settings New has copied, or nil
+	lifetime context.Context // ends with Close
+	end      context.CancelFunc
 }
 
-// Append appends events atomically, and returns the last version.
-func (s *Store) Append(ctx context.Context, stream string, expected int64, events ...NewEvent) (int64, error) {
-	tx := s.begin(ctx)
-	tx.Append(stream, events...)
-	if len(events) == 0 {
-		return 0, &Error{"INVALIDARG", "Append needs at least one event"}
-	} else if expected == Empty && len(events) > 1 { // a deleted stream is empty, but continues its versions
-		replies, err := s.retry(ctx, 0, command{"ESVER", stream})
+// Connect returns a store for one or more nodes of a cluster. The store connects on first use, and moves to the next
+// node after an error or silence.
+//
+// A URL has the form redis://user:password@host:port, or rediss:// for TLS. It accepts the parameters of
+// [redis.ParseURL], such as pool_size and read_timeout.
+func Connect(urls ...string) (*Store, error) {
+	nodes := make([]*redis.Options, len(urls))
+	for i, text := range urls {
+		options, err := redis.ParseURL(strings.TrimSpace(text))
+		if _, malformed := errors.AsType[*url.Error](err); malformed {
+			err = errors.New("malformed URL") // the original error quotes the password
+		}
 		if err != nil {
+			return nil, invalidArgument("URL %d: %v; expected redis[s]://[user:password@]host:port", i+1, err)
+		}
+		nodes[i] = options
+	}
+	return ConnectWith(nodes...)
+}
+
+// ConnectWith is like [Connect], for settings that a URL cannot express, such as a private certificate authority. The
+// PoolSize of the first node limits the store's concurrent requests. Options for retries are ignored.
+func ConnectWith(options ...*redis.Options) (*Store, error) {
+	if len(options) == 0 {
+		return nil, invalidArgument("a store needs at least one address")
+	}
+	nodes := make([]*node, len(options))
+	for i, settings := range options {
+		if settings == nil {
+			return nil, invalidArgument("the options of node %d are nil", i+1)
+		}
+		nodes[i] = newNode(*settings)
+	}
+	return newStore(newCluster(options[0].PoolSize, nodes...)), nil
+}
+
+func newStore(c *cluster) *Store {
+	lifetime, end := context.WithCancel(context.Background())
+	return &Store{cluster: c, lifetime: lifetime, end: end}
+}
+
+// Close closes the store's connections. Running and later calls fail with [ErrClosed]. Stop the workers first, so that
+// they can acknowledge their events. Close never closes the client given to [New], and always returns nil.
+func (s *Store) Close() error {
+	s.end()
+	s.cluster.closeIdle(s.cluster.nodes...)
+	return nil
+}
+
+func (s *Store) isClosed() bool { return s.lifetime.Err() != nil }
+
+// Append appends events atomically, and returns the version of the last event. It returns a [WrongVersionError] unless
+// the stream is at the expected version, which may be [Empty] or [Any].
+func (s *Store) Append(ctx context.Context, stream string, expected int64, events ...NewEvent) (int64, error) {
+	if len(events) == 0 {
+		return 0, invalidArgument("Append needs at least one event")
+	}
+	writes := make([]write, len(events))
+	for i, event := range events {
+		var err error
+		if writes[i], err = newWrite(stream, event); err != nil {
 			return 0, err
 		}
-		tx.checks, tx.versions[stream] = []command{{"ECHECK", stream, "empty"}}, number(replies[0])
-	} else if expected != Any {
-		tx.versions[stream] = expected
 	}
-	reply, err := tx.commit()
+	if expected != Any {
+		expectVersions(writes, map[string]int64{stream: expected})
+	}
+	versions, err := s.commit(ctx, nil, writes)
+	if isConflict(err) && expected == Empty && len(writes) > 1 {
+		versions, err = s.appendToDeleted(ctx, stream, writes)
+	}
 	if err != nil {
 		return 0, err
 	}
-	return number(field(reply, "stream_version")), nil
+	return versions[stream], nil
 }
 
-// Read returns the remaining events of a stream.
-func (s *Store) Read(ctx context.Context, stream string) ([]Event, error) {
-	return s.begin(ctx).ReadRemaining(stream)
-}
-
-// Decide runs a decision, stores its events exactly once, and returns its result. The decision runs again if a stream
-// that it has read changes first, so it must have no other effects. If the decision fails, nothing is stored.
-func Decide[T any](ctx context.Context, store *Store, decision func(*Tx) (T, error)) (none T, err error) {
-	for attempt := 0; err == nil; attempt++ {
-		tx := store.begin(ctx)
-		result, refusal := decision(tx)
-		if refusal == nil && len(tx.writes) > 0 {
-			_, err = tx.commit()
-		} else if tx.reads > 1 {
-			err = tx.verify()
-		}
-		if errors.As(err, new(*WrongVersionError)) {
-			err = pause(ctx, attempt, "the streams of the decision keep changing", false)
-		} else if err = cmp.Or(err, refusal); err == nil {
-			return result, nil
-		}
+// appendToDeleted appends to a stream that must be empty, but that continues the versions of its deleted events.
+func (s *Store) appendToDeleted(ctx context.Context, stream string, writes []write) (map[string]int64, error) {
+	versions, err := s.currentVersions(ctx, []string{stream})
+	if err != nil {
+		return nil, err
 	}
-	return none, err
+	expectVersions(writes, versions)
+	writes[0].expected = Empty
+	return s.commit(ctx, nil, writes)
+}
+
+// Read returns the remaining events of a stream, oldest first. No read misses an event that was stored before the call.
+func (s *Store) Read(ctx context.Context, stream string) ([]Event, error) {
+	return s.read(ctx, selection{stream: stream})
+}
+
+// ReadAfter returns the remaining events that follow a version.
+func (s *Store) ReadAfter(ctx context.Context, stream string, version int64) ([]Event, error) {
+	wanted, err := selectAfter(stream, version)
+	if err != nil {
+		return nil, err
+	}
+	return s.read(ctx, wanted)
+}
+
+// ReadLast returns at most count events from the end of a stream, oldest first.
+func (s *Store) ReadLast(ctx context.Context, stream string, count int) ([]Event, error) {
+	wanted, err := selectLast(stream, count)
+	if err != nil {
+		return nil, err
+	}
+	return s.read(ctx, wanted)
+}
+
+// ReadMany reads several streams in one round trip, and returns their events in the order of the arguments. For a view
+// of one instant, use [Tx.ReadMany].
+func (s *Store) ReadMany(ctx context.Context, streams ...string) ([][]Event, error) {
+	histories := make([]*history, len(streams))
+	for i, stream := range streams {
+		histories[i] = newHistory(selection{stream: stream})
+	}
+	if err := s.update(ctx, histories...); err != nil {
+		return nil, err
+	}
+	events := make([][]Event, len(streams))
+	for i, h := range histories {
+		events[i] = toEvents(h.records)
+	}
+	return events, nil
+}
+
+func (s *Store) read(ctx context.Context, wanted selection) ([]Event, error) {
+	h := newHistory(wanted)
+	if err := s.update(ctx, h); err != nil {
+		return nil, err
+	}
+	return toEvents(h.records), nil
+}
+
+// Erase permanently erases the payloads and metadata of a stream's current events, and returns their number.
+func (s *Store) Erase(ctx context.Context, stream string) (int64, error) {
+	// With an id, a retry erases no event that was appended after the first attempt.
+	reply, err := s.write(ctx, command{"EERASE", stream, "-", "+", "EVENT_ID", newUUID()})
+	if err != nil {
+		return 0, err
+	}
+	var d decoder
+	count := d.integer(d.field(reply, "events"))
+	return count, d.err
 }

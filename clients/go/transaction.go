@@ -1,121 +1,226 @@
 package sierradb
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 )
 
 // Tx is one attempt of a decision, for one goroutine. All its streams need a common tag, such as {show-1}.
+//
+// After the decision has returned, a read returns [ErrTxDone], and a write panics with that error.
 type Tx struct {
-	ctx            context.Context
-	store          *Store
-	versions       map[string]int64 // as of the first read
-	reads          int
-	checks, writes []command // each write begins with its stream
-	err            error
+	ctx      context.Context
+	store    *Store
+	metadata any // the default of each event
+	done     atomic.Bool
+
+	histories map[selection]*history // of this attempt
+	previous  map[selection]*history // of the attempt before
+	versions  map[string]int64       // of each stream at its first read
+	reads     []observation
+	writes    []write
+	encodeErr error
 }
 
-// Read returns the stored events, without this attempt's appends. The decision runs again if the stream changes.
-func (tx *Tx) Read(stream string) ([]Event, error) { return tx.read(stream, false) }
+// An observation is the state of a stream on which a decision depends.
+type observation struct {
+	stream  string
+	version int64
+	exists  bool
+}
 
-// ReadRemaining is like Read, but accepts a trimmed stream instead of returning [ErrTrimmed].
-func (tx *Tx) ReadRemaining(stream string) ([]Event, error) { return tx.read(stream, true) }
+// Read returns the stored events, without this attempt's appends. The decision runs again if the stream changes. Read
+// returns [ErrTrimmed] if the stream lacks its oldest events.
+func (tx *Tx) Read(stream string) ([]Event, error) {
+	return tx.readComplete(selection{stream: stream})
+}
 
-func (tx *Tx) read(stream string, allowTrimmed bool) (events []Event, _ error) {
-	var begins, next, version int64
-	tx.reads++
-	for hasMore, lags := true, 0; hasMore; {
-		scan := append(command{"ESCAN", stream, next, "+", "COUNT", 1000}, eventFields...)
-		replies, err := tx.store.retry(tx.ctx, 0, command{"ESVER", stream}, command{"ESLIFE", stream}, scan)
-		if err != nil {
+// ReadRemaining is like [Tx.Read], but accepts a trimmed stream.
+func (tx *Tx) ReadRemaining(stream string) ([]Event, error) {
+	return tx.readRemaining(selection{stream: stream})
+}
+
+// ReadAfter is like [Tx.Read] for the events that follow a version, such as the version of a snapshot. It returns
+// [ErrTrimmed] only if one of these events is missing, or if the stream has been deleted since that version.
+func (tx *Tx) ReadAfter(stream string, version int64) ([]Event, error) {
+	wanted, err := selectAfter(stream, version)
+	if err != nil {
+		return nil, err
+	}
+	return tx.readComplete(wanted)
+}
+
+// ReadLast is like [Tx.Read] for at most count events from the end of the stream, oldest first. It returns [ErrTrimmed]
+// only if one of these events is missing.
+func (tx *Tx) ReadLast(stream string, count int) ([]Event, error) {
+	wanted, err := selectLast(stream, count)
+	if err != nil {
+		return nil, err
+	}
+	return tx.readComplete(wanted)
+}
+
+// ReadMany is like [Tx.Read] for several streams in one round trip. The results are in the order of the arguments.
+func (tx *Tx) ReadMany(streams ...string) ([][]Event, error) {
+	selections := make([]selection, len(streams))
+	for i, stream := range streams {
+		selections[i] = selection{stream: stream}
+	}
+	if err := tx.load(selections...); err != nil {
+		return nil, err
+	}
+	events := make([][]Event, len(streams))
+	for i, wanted := range selections {
+		h := tx.histories[wanted]
+		if err := h.checkComplete(); err != nil {
 			return nil, err
-		} else if lags == 0 { // a lagging node may never reach the latest version of a busy stream
-			version = number(replies[0])
 		}
-		begins, hasMore = number(field(replies[1], "begins")), flag(field(replies[2], "has_more"))
-		for _, event := range decode(field(replies[2], "events")) {
-			events, next = append(events, event), event.Version+1
-		}
-		first, last := number(field(replies[1], "first_version")), number(field(replies[1], "last_version"))
-		if last < version || !hasMore && first != Empty && max(first, next) <= version {
-			if err := pause(tx.ctx, lags, "the node lags, or the stream's last event is lost", false); err != nil {
-				return nil, err
-			}
-			hasMore, lags = true, lags+1
-		}
-	}
-	events = slices.DeleteFunc(events, func(e Event) bool { return e.Version < begins || e.Version > version })
-	if _, wasRead := tx.versions[stream]; !wasRead {
-		tx.versions[stream] = version
-	}
-	tx.checks = append(tx.checks, command{"ECHECK", stream, expected(version)})
-	if len(events) > 0 { // a deletion does not change the version
-		tx.checks = append(tx.checks, command{"ECHECK", stream, "exists"})
-	}
-	if !allowTrimmed && int64(len(events)) <= version-begins {
-		return nil, fmt.Errorf("%s: %w", stream, ErrTrimmed)
+		events[i] = toEvents(h.records)
 	}
 	return events, nil
 }
 
-// Append appends events when the decision returns.
-func (tx *Tx) Append(stream string, events ...NewEvent) {
-	for _, event := range events {
-		tx.add(stream, event, "EAPPEND", stream)
+func (tx *Tx) readComplete(wanted selection) ([]Event, error) {
+	events, err := tx.readRemaining(wanted)
+	if err != nil {
+		return nil, err
 	}
+	if err := tx.histories[wanted].checkComplete(); err != nil {
+		return nil, err
+	}
+	return events, nil
 }
 
-// SetDeadline makes the server append an event later, unless the stream gets another event first.
-func (tx *Tx) SetDeadline(stream string, after time.Duration, event NewEvent) {
-	tx.add(stream, event, "ELATER", fmt.Sprintf("+%dms", max(0, after+time.Millisecond-1).Milliseconds()), stream)
+func (tx *Tx) readRemaining(wanted selection) ([]Event, error) {
+	if err := tx.load(wanted); err != nil {
+		return nil, err
+	}
+	return toEvents(tx.histories[wanted].records), nil
 }
 
-func (tx *Tx) add(stream string, event NewEvent, words ...any) {
-	arguments, err := encode(event)
-	tx.writes, tx.err = append(tx.writes, slices.Concat(command{stream}, words, arguments)), errors.Join(tx.err, err)
-}
-
-// verify checks that all reads show the same instant, which no transaction does for a decision without writes.
-func (tx *Tx) verify() error {
-	for stream, version := range tx.versions {
-		if replies, err := tx.store.retry(tx.ctx, 0, command{"ESVER", stream}); err != nil {
-			return err
-		} else if number(replies[0]) != version {
-			return &WrongVersionError{stream, number(replies[0])}
+// load updates the selections in tx.histories, and makes the decision depend on their streams.
+func (tx *Tx) load(selections ...selection) error {
+	if tx.done.Load() {
+		return ErrTxDone
+	}
+	var distinct []*history
+	for _, wanted := range selections {
+		h := cmp.Or(tx.histories[wanted], tx.previous[wanted])
+		if h == nil {
+			h = newHistory(wanted)
+		}
+		tx.histories[wanted] = h
+		if !slices.Contains(distinct, h) {
+			distinct = append(distinct, h)
+		}
+	}
+	if err := tx.store.update(tx.ctx, distinct...); err != nil {
+		return err
+	}
+	for _, h := range distinct {
+		tx.reads = append(tx.reads, observation{stream: h.stream, version: h.version, exists: h.exists()})
+		if _, known := tx.versions[h.stream]; !known {
+			tx.versions[h.stream] = h.version
 		}
 	}
 	return nil
 }
 
-// commit returns the reply to the last write.
-func (tx *Tx) commit() (any, error) {
-	if tx.err != nil {
-		return nil, tx.err
-	} else if _, err := tx.store.retry(tx.ctx, 0, command{"MULTI"}, command{"EXEC"}); err != nil {
-		return nil, err // writes behind a rejected MULTI could run one by one
+// Append appends events when the decision returns. If an event cannot be encoded, the decision fails.
+func (tx *Tx) Append(stream string, events ...NewEvent) {
+	tx.requireRunning()
+	for _, event := range events {
+		tx.add(stream, event, "")
 	}
-	commands := append([]command{{"MULTI"}}, tx.checks...)
-	for _, w := range tx.writes {
-		if version, isKnown := tx.versions[w[0].(string)]; isKnown {
-			if w = append(w, "EXPECTED_VERSION", expected(version)); w[1] == "EAPPEND" {
-				tx.versions[w[0].(string)]++
-			}
-		}
-		commands = append(commands, w[1:])
+}
+
+// SetDeadline makes the server append an event later, unless the stream gets another event first.
+func (tx *Tx) SetDeadline(stream string, after time.Duration, event NewEvent) {
+	tx.requireRunning()
+	millis := max(0, after.Milliseconds())
+	if after%time.Millisecond > 0 { // a deadline is never early
+		millis++
 	}
-	replies, err := tx.store.retry(tx.ctx, 0, append(commands, command{"EXEC"})...)
+	tx.add(stream, event, fmt.Sprintf("+%dms", millis))
+}
+
+func (tx *Tx) requireRunning() {
+	if tx.done.Load() {
+		panic(ErrTxDone)
+	}
+}
+
+func (tx *Tx) add(stream string, event NewEvent, due string) {
+	if event.Metadata == nil {
+		event.Metadata = tx.metadata
+	}
+	w, err := newWrite(stream, event)
+	if err != nil {
+		tx.encodeErr = errors.Join(tx.encodeErr, err)
+		return
+	}
+	w.due = due
+	tx.writes = append(tx.writes, w)
+}
+
+// commit stores the writes unless a stream that was read has changed, and returns the written versions.
+func (tx *Tx) commit() (map[string]int64, error) {
+	if tx.encodeErr != nil {
+		return nil, tx.encodeErr
+	}
+	if len(tx.writes) == 0 {
+		return map[string]int64{}, tx.verify()
+	}
+	planned := expectVersions(tx.writes, tx.versions)
+	written, err := tx.store.commit(tx.ctx, tx.checks(planned), tx.writes)
 	if err != nil {
 		return nil, err
 	}
-	return replies[len(commands)].([]any)[len(commands)-2], nil
+	for stream, version := range planned {
+		if written[stream] < version {
+			slog.WarnContext(tx.ctx, "sierradb: the decision repeats stored event ids, so it has stored nothing, and "+
+				"its result may differ from the first result; use Execute with a key", "stream", stream)
+			break
+		}
+	}
+	return written, nil
 }
 
-func expected(version int64) any {
-	if version == Empty {
-		return "empty"
+// checks returns the conditions that the appends to the given streams do not carry. Each read has at least one check,
+// because a server that has rejected MULTI also rejects every command from the first ECHECK.
+func (tx *Tx) checks(appended map[string]int64) []command {
+	var checks []command
+	for _, read := range tx.reads {
+		if read.exists { // a deletion does not change the version
+			checks = append(checks, command{"ECHECK", read.stream, "exists"})
+		}
+		if _, checkedByAppend := appended[read.stream]; !checkedByAppend || !read.exists {
+			checks = append(checks, command{"ECHECK", read.stream, versionArgument(read.version)})
+		}
 	}
-	return version
+	return checks
+}
+
+// verify checks that all reads show the same instant, which no transaction does for a decision without writes.
+func (tx *Tx) verify() error {
+	if len(tx.reads) < 2 {
+		return nil
+	}
+	current, err := tx.store.currentVersions(tx.ctx, slices.Collect(maps.Keys(tx.versions)))
+	if err != nil {
+		return err
+	}
+	for stream, version := range current {
+		if version != tx.versions[stream] {
+			return &WrongVersionError{Stream: stream, Current: version}
+		}
+	}
+	return nil
 }

@@ -14,4 +14,4 @@ require (
 	golang.org/x/sys v0.50.0 // indirect
 )
 
-replace example.invalid/owner/sierradb.git/clients/go => ../
+replace example.invalid/owner/sierradb.git/clients/go => ../../

@@ -1,0 +1,263 @@
+package sierradb
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"runtime"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+const appendedRESP = "%1\r\n+stream_version\r\n:0"
+
+// A fakeServer answers each command name with a fixed reply. The empty reply is silence.
+type fakeServer struct {
+	address      string
+	replies      map[string]string
+	hello        atomic.Value
+	connections  atomic.Int32
+	silenced     chan struct{}
+	disconnected chan struct{}
+}
+
+func startServer(t *testing.T, config *tls.Config, replies map[string]string) *fakeServer {
+	listener := must(net.Listen("tcp", "127.0.0.1:0"))
+	if config != nil {
+		listener = tls.NewListener(listener, config)
+	}
+	t.Cleanup(func() { listener.Close() })
+	server := &fakeServer{
+		address: listener.Addr().String(),
+		replies: map[string]string{
+			"HELLO":   "%0",
+			"INFO":    "+sierradb_version:0.7.0",
+			"EAPPEND": appendedRESP,
+			"EXEC":    "*2\r\n+OK\r\n" + appendedRESP,
+			"ESVER":   "_",
+			"ESLIFE":  "%3\r\n+begins\r\n:0\r\n+first_version\r\n_\r\n+last_version\r\n_",
+			"ESCAN":   "%2\r\n+has_more\r\n#f\r\n+events\r\n*0",
+			"EFEED":   "",
+		},
+		silenced:     make(chan struct{}, 100),
+		disconnected: make(chan struct{}, 100),
+	}
+	maps.Copy(server.replies, replies)
+	go func() {
+		for {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			server.connections.Add(1)
+			go server.serve(conn)
+		}
+	}()
+	return server
+}
+
+func (s *fakeServer) serve(conn net.Conn) {
+	defer conn.Close()
+	reader := bufio.NewReader(conn)
+	for {
+		words, err := readCommand(reader)
+		if err != nil {
+			s.disconnected <- struct{}{}
+			return
+		}
+		name := strings.ToUpper(words[0])
+		if name == "HELLO" {
+			s.hello.Store(strings.Join(words, " "))
+		}
+		switch reply, known := s.replies[name]; {
+		case !known:
+			fmt.Fprint(conn, "+OK\r\n")
+		case reply == "":
+			s.silenced <- struct{}{}
+		default:
+			fmt.Fprint(conn, reply, "\r\n")
+		}
+	}
+}
+
+func readCommand(reader *bufio.Reader) ([]string, error) {
+	var count, length int
+	if _, err := fmt.Fscanf(reader, "*%d\n", &count); err != nil {
+		return nil, err
+	}
+	words := make([]string, count)
+	for i := range words {
+		if _, err := fmt.Fscanf(reader, "$%d\n", &length); err != nil {
+			return nil, err
+		}
+		word := make([]byte, length+len("\r\n"))
+		if _, err := io.ReadFull(reader, word); err != nil {
+			return nil, err
+		}
+		words[i] = string(word[:length])
+	}
+	return words, nil
+}
+
+// A wiretap records what a store writes to its sockets. Each element is a round trip.
+type wiretap struct{ writes []string }
+
+type tappedConn struct {
+	net.Conn
+	tap *wiretap
+}
+
+func (c tappedConn) Write(data []byte) (int, error) {
+	c.tap.writes = append(c.tap.writes, string(data))
+	return c.Conn.Write(data)
+}
+
+func (w *wiretap) connect(t *testing.T, options *redis.Options) *Store {
+	dial := redis.NewDialer(options)
+	options.Dialer = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		return tappedConn{conn, w}, err
+	}
+	store := must(ConnectWith(options))
+	t.Cleanup(func() { store.Close() })
+	return store
+}
+
+// roundTrips counts the round trips of an action's second run, which excludes the handshake.
+func (w *wiretap) roundTrips(action func()) int {
+	action()
+	w.writes = nil
+	action()
+	return len(w.writes)
+}
+
+func TestRoundTrips(t *testing.T) {
+	for release, want := range map[string]int{"0.6.1": 3, "0.7.0": 2, "0.10.0-SNAPSHOT": 2, "1.0.0": 2} {
+		server := startServer(t, nil, map[string]string{"INFO": "+sierradb_version:" + release})
+		var tap wiretap
+		ctx, store := t.Context(), tap.connect(t, &redis.Options{Addr: server.address})
+		equal(t, tap.roundTrips(func() { must(store.Append(ctx, "a", Any, added)) }), 1)
+		equal(t, tap.roundTrips(func() { must(store.ReadMany(ctx, "a", "b")) }), 1)
+		equal(t, tap.roundTrips(func() { must(Decide(ctx, store, countAndAppend("a"))) }), want)
+	}
+}
+
+func TestCancellationInterruptsASilentConnection(t *testing.T) {
+	for silentAt, unknown := range map[string]bool{"HELLO": false, "EAPPEND": true} {
+		server := startServer(t, nil, map[string]string{silentAt: ""})
+		store := must(Connect("redis://" + server.address + "?read_timeout=1h"))
+		ctx, cancel := context.WithCancel(t.Context())
+		go func() {
+			<-server.silenced
+			cancel()
+		}()
+		_, err := store.Append(ctx, "a", Any, added)
+		equal(t, errorAs[*RetryTimeoutError](t, err).OutcomeUnknown, unknown)
+		errorIs(t, err, context.Canceled)
+		<-server.disconnected
+	}
+}
+
+func TestSocketTimeoutMovesToTheNextURL(t *testing.T) {
+	silent, working := startServer(t, nil, map[string]string{"EAPPEND": ""}), startServer(t, nil, nil)
+	store := must(Connect("redis://"+silent.address+"?read_timeout=50ms", "redis://"+working.address))
+	defer store.Close()
+	must(store.Append(t.Context(), "a", Any, added))
+	equal(t, working.connections.Load(), 1)
+	equal(t, store.cluster.nodes[0].avoidUntil.IsZero(), false)
+}
+
+func TestCloseEndsCallsAndConnections(t *testing.T) {
+	server := startServer(t, nil, nil)
+	store := must(Connect("redis://" + server.address + "?read_timeout=1h"))
+	must(store.Read(t.Context(), "a"))
+	go func() {
+		<-server.silenced
+		store.Close()
+	}()
+	errorIs(t, store.Work(t.Context(), "g", "m", Filter{}, succeed), ErrClosed)
+	_, err := store.Append(t.Context(), "a", Any, added)
+	errorIs(t, err, ErrClosed)
+	<-server.disconnected
+	<-server.disconnected
+}
+
+func TestTLSAndPassword(t *testing.T) {
+	certificates := httptest.NewTLSServer(nil)
+	defer certificates.Close()
+	server := startServer(t, certificates.TLS, nil)
+	options := must(redis.ParseURL("rediss://ada:s%40cret@" + server.address + "?dial_timeout=1m"))
+	options.TLSConfig.RootCAs = certificates.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs
+	store := must(ConnectWith(options))
+	defer store.Close()
+	must(store.Append(t.Context(), "a", Any, added))
+	contains(t, server.hello.Load().(string), "ada s@cret")
+}
+
+func TestWrongPasswordIsFinal(t *testing.T) {
+	server := startServer(t, nil, map[string]string{"HELLO": "-WRONGPASS no", "AUTH": "-WRONGPASS no"})
+	store := must(Connect("redis://ada:wrong@" + server.address))
+	defer store.Close()
+	_, err := store.Append(t.Context(), "a", Any, added)
+	equal(t, err, error(&Error{"WRONGPASS", "no"}))
+}
+
+func TestInvalidURLsHideThePassword(t *testing.T) {
+	for _, urls := range [][]string{nil, {""}, {"redis://ada:secret@host:port"}, {"http://ada:secret@host"}} {
+		_, err := Connect(urls...)
+		equal(t, strings.Contains(errorAs[*Error](t, err).Message, "secret"), false)
+	}
+}
+
+func TestStoresOfOneClientShareTheirOwnConnections(t *testing.T) {
+	server := startServer(t, nil, nil)
+	client := redis.NewClient(&redis.Options{Addr: server.address, ClientName: "shop", ReadTimeout: time.Minute})
+	defer client.Close()
+	for range 3 {
+		must(New(client).Append(t.Context(), "a", Any, added))
+	}
+	equal(t, server.connections.Load(), 1)
+	equal(t, client.PoolStats().TotalConns, 0)
+	contains(t, server.hello.Load().(string), "shop")
+
+	New(client).Close()
+	errorIs(t, client.Ping(t.Context()).Err(), nil)
+}
+
+func TestConnectionsEndWithAnUnreachableClient(t *testing.T) {
+	server := startServer(t, nil, nil)
+	must(New(redis.NewClient(&redis.Options{Addr: server.address})).Append(t.Context(), "a", Any, added))
+	for ctx := within(t, 30*time.Second); len(server.disconnected) == 0 && sleep(ctx, time.Millisecond); {
+		runtime.GC()
+	}
+	equal(t, len(server.disconnected) > 0, true)
+}
+
+func TestClosingTheClientEndsItsConsumers(t *testing.T) {
+	server := startServer(t, nil, nil)
+	client := redis.NewClient(&redis.Options{Addr: server.address})
+	go func() {
+		<-server.silenced
+		client.Close()
+	}()
+	errorIs(t, New(client).Work(t.Context(), "g", "m", Filter{}, succeed), redis.ErrClosed)
+}
+
+func TestOtherClientsCarryTheRequests(t *testing.T) {
+	client := redis.NewClient(&redis.Options{Addr: startServer(t, nil, nil).address})
+	store := New(struct{ *redis.Client }{client})
+	equal(t, must(Decide(t.Context(), store, countAndAppend("a"))), 0)
+	client.Close()
+	_, err := store.Read(t.Context(), "a")
+	errorIs(t, err, redis.ErrClosed)
+}

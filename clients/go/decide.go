@@ -1,0 +1,97 @@
+package sierradb
+
+import (
+	"context"
+	"errors"
+)
+
+var errContended = errors.New("the streams of the decision keep changing")
+
+// ExecuteOptions holds the optional settings of [Execute].
+type ExecuteOptions struct {
+	// Key identifies a request that may be repeated. It names the stream of the request's receipt, and needs the tag of
+	// the decision's streams, as in request:{account-7}:8f2c.
+	Key string
+
+	// Fingerprint is the content of the request, such as its path and body. The receipt holds only a hash. Repeating
+	// the key with another fingerprint fails with ErrKeyReused.
+	Fingerprint []byte
+
+	// Metadata is stored with each event that has no metadata of its own.
+	Metadata any
+}
+
+// Outcome describes a completed decision.
+type Outcome[T any] struct {
+	Result   T
+	Versions map[string]int64 // the last version that the decision has appended to each stream
+	Repeated bool             // whether Result and Versions are those of an earlier request with the same key
+}
+
+// Decide runs a decision, stores its events exactly once, and returns its result. The decision runs again if a stream
+// that it has read changes first, so it must have no other effects. If the decision fails, nothing is stored.
+func Decide[T any](ctx context.Context, store *Store, decision func(*Tx) (T, error)) (T, error) {
+	outcome, err := Execute(ctx, store, ExecuteOptions{}, decision)
+	return outcome.Result, err
+}
+
+// Execute is like [Decide], with options and a detailed outcome.
+//
+// With a key, Execute stores the result as JSON in a receipt, atomically with the events. A repetition returns that
+// result without running the decision. The first call also returns the result as decoded from the receipt, so T must
+// keep its data in exported fields. A decision that returns an error leaves no receipt.
+func Execute[T any](
+	ctx context.Context, store *Store, options ExecuteOptions, decision func(*Tx) (T, error),
+) (Outcome[T], error) {
+	var previous map[selection]*history
+	for attempt := 0; ; attempt++ {
+		tx := &Tx{
+			ctx:       ctx,
+			store:     store,
+			metadata:  options.Metadata,
+			histories: map[selection]*history{},
+			previous:  previous,
+			versions:  map[string]int64{},
+		}
+		outcome, err := runAttempt(tx, options, decision)
+		if refused, ok := err.(refusal); ok {
+			return Outcome[T]{}, refused.error
+		}
+		if !isConflict(err) {
+			return outcome, err
+		}
+		if err := backOff(ctx, attempt, errContended); err != nil {
+			return Outcome[T]{}, &RetryTimeoutError{cause: err}
+		}
+		previous = tx.histories
+	}
+}
+
+// A refusal marks an error of the decision itself, which is final even if it is a WrongVersionError.
+type refusal struct{ error }
+
+func runAttempt[T any](tx *Tx, options ExecuteOptions, decision func(*Tx) (T, error)) (Outcome[T], error) {
+	if options.Key != "" {
+		if outcome, err := readReceipt[T](tx, options); err != nil || outcome.Repeated {
+			return outcome, err
+		}
+	}
+
+	result, err := decision(tx)
+	tx.done.Store(true)
+	if err != nil {
+		if err := tx.verify(); err != nil {
+			return Outcome[T]{}, err
+		}
+		return Outcome[T]{}, refusal{err}
+	}
+
+	if options.Key != "" {
+		return commitWithReceipt(tx, options, result)
+	}
+	versions, err := tx.commit()
+	if err != nil {
+		return Outcome[T]{}, err
+	}
+	return Outcome[T]{Result: result, Versions: versions}, nil
+}

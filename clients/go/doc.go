@@ -1,0 +1,16 @@
+// Package sierradb is the Go client for the SierraDB event store.
+//
+// [Connect] returns a [Store], which an application shares among its goroutines:
+//
+//   - [Decide] reads streams and appends events in one transaction. [Execute] also recognizes repeated requests.
+//   - [Store.Append], [Store.Read] and [Store.Erase] work on one stream.
+//   - [Store.Follow] yields the events of all streams, for a read model.
+//   - [Store.Work] handles events as a member of a consumer group.
+//
+// # Retries
+//
+// A call retries temporary failures on the next node until its context ends, so give each context a deadline. A retry
+// never stores an event twice. A call that runs out of time returns a [RetryTimeoutError].
+//
+// The package logs retries and rejected events to the default logger of [log/slog].
+package sierradb

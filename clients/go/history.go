@@ -1,0 +1,248 @@
+package sierradb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+)
+
+const (
+	scanPageSize    = 1000
+	commandsPerScan = 3
+)
+
+var errLagging = errors.New("the node lags, or the stream's last event is lost")
+
+// A selection is the part of a stream that a read asks for.
+type selection struct {
+	stream string
+	from   int64 // the first version
+	last   int64 // the number of events from the end, or 0 for all
+}
+
+func selectAfter(stream string, version int64) (selection, error) {
+	if version < Empty || version == math.MaxInt64 {
+		return selection{}, invalidArgument("ReadAfter needs the version of an event or Empty, got %d", version)
+	}
+	return selection{stream: stream, from: version + 1}, nil
+}
+
+func selectLast(stream string, count int) (selection, error) {
+	if count < 1 {
+		return selection{}, invalidArgument("ReadLast needs a count of at least 1, got %d", count)
+	}
+	return selection{stream: stream, last: int64(count)}, nil
+}
+
+// A lifespan is the reply to ESLIFE.
+type lifespan struct {
+	begins int64 // the first version since the stream was last deleted
+	first  int64 // the oldest remaining version, or Empty
+	last   int64 // the last version that the node knows, or Empty
+}
+
+// A history holds the selected events of a stream up to a version. An update reads only the events that are new.
+//
+// Only ESVER is answered by the partition's leader, so an update scans until the node has reached that version.
+type history struct {
+	selection
+	records []record
+	version int64
+	life    lifespan
+	next    int64 // the version at which the scan continues
+	scanned bool  // whether any page has arrived
+	lagging bool  // whether the current update has had to wait for the node
+}
+
+// progress is the state of an update after a page.
+type progress int
+
+const (
+	upToDate progress = iota
+	morePages
+	nodeBehind
+)
+
+func newHistory(wanted selection) *history {
+	return &history{selection: wanted, version: Empty, next: wanted.from}
+}
+
+// update reads distinct histories up to the current versions of their streams, with one round trip for a page of each.
+func (s *Store) update(ctx context.Context, pending ...*history) error {
+	for _, h := range pending {
+		h.lagging = false
+	}
+	for waits := 0; len(pending) > 0; {
+		var commands []command
+		for _, h := range pending {
+			commands = append(commands, command{"ESVER", h.stream}, command{"ESLIFE", h.stream}, h.scanCommand())
+		}
+		replies, err := s.query(ctx, commands...)
+		if err != nil {
+			return err
+		}
+
+		var unfinished []*history
+		mustWait := false
+		for i, h := range pending {
+			page, err := decodeScan(replies[i*commandsPerScan:])
+			if err != nil {
+				return err
+			}
+			if state := h.add(page); state != upToDate {
+				unfinished = append(unfinished, h)
+				mustWait = mustWait || state == nodeBehind
+			}
+		}
+		pending = unfinished
+
+		if mustWait {
+			if err := backOff(ctx, waits, errLagging); err != nil {
+				return &RetryTimeoutError{cause: err}
+			}
+			waits++
+		}
+	}
+	return nil
+}
+
+// scansBackward reports whether the start of the selection is still unknown, because it depends on the version.
+func (h *history) scansBackward() bool { return h.last > 0 && !h.scanned }
+
+func (h *history) scanCommand() command {
+	if h.scansBackward() {
+		return append(command{"ESCAN", h.stream, "+", "-", "COUNT", min(h.last, scanPageSize)}, recordFields...)
+	}
+	return append(command{"ESCAN", h.stream, h.next, "+", "COUNT", scanPageSize}, recordFields...)
+}
+
+// A scanPage holds the replies to ESVER, ESLIFE and ESCAN.
+type scanPage struct {
+	version int64
+	life    lifespan
+	records []record
+	hasMore bool
+}
+
+func decodeScan(replies []any) (scanPage, error) {
+	var d decoder
+	page := scanPage{
+		version: d.version(replies[0]),
+		life: lifespan{
+			begins: d.integer(d.field(replies[1], "begins")),
+			first:  d.version(d.field(replies[1], "first_version")),
+			last:   d.version(d.field(replies[1], "last_version")),
+		},
+		records: d.records(d.field(replies[2], "events")),
+		hasMore: d.boolean(d.field(replies[2], "has_more")),
+	}
+	return page, d.err
+}
+
+// add applies the replies to the last scanCommand.
+func (h *history) add(page scanPage) progress {
+	if page.version < h.version { // the store has been restored from a backup
+		*h = *newHistory(h.selection)
+		return morePages
+	}
+	if !h.lagging { // a lagging node may never reach the latest version of a busy stream
+		h.version = page.version
+	}
+	h.life = page.life
+	if h.scansBackward() {
+		page = h.turnForward(page)
+	}
+	h.scanned = true
+	h.keep(page.records)
+
+	hasAllRemaining := h.life.first == Empty || max(h.life.first, h.next) > h.version
+	switch {
+	case h.life.last >= h.version && hasAllRemaining:
+		h.dropExpired()
+		return upToDate
+	case h.life.last >= h.version && page.hasMore:
+		return morePages
+	default:
+		h.lagging = true
+		return nodeBehind
+	}
+}
+
+// turnForward reverses a backward page. It discards a page that stops short of the start of the selection.
+func (h *history) turnForward(page scanPage) scanPage {
+	slices.Reverse(page.records)
+	if page.hasMore && len(page.records) > 0 && page.records[0].version > h.start() {
+		page.records = nil
+	}
+	return page
+}
+
+// keep adds the records up to the history's version.
+func (h *history) keep(records []record) {
+	records = slices.DeleteFunc(records, func(r record) bool { return r.version > h.version })
+	if len(records) > 0 {
+		h.next = records[len(records)-1].version + 1
+	}
+	h.next = max(h.next, h.start())
+	if len(h.records) == 0 {
+		h.records = records
+	} else {
+		h.records = append(h.records, records...)
+	}
+}
+
+// dropExpired removes the records that have been trimmed or deleted, or that are no longer among the last.
+func (h *history) dropExpired() {
+	if h.life.first == Empty {
+		h.records = nil
+	}
+	oldest := max(h.start(), h.life.first)
+	for len(h.records) > 0 && h.records[0].version < oldest {
+		h.records = h.records[1:]
+	}
+}
+
+// start returns the first selected version of the stream's current generation.
+func (h *history) start() int64 {
+	if h.last > 0 {
+		return max(h.life.begins, h.version-h.last+1)
+	}
+	return max(h.life.begins, h.from)
+}
+
+// exists reports whether the stream has remaining events, selected or not.
+func (h *history) exists() bool { return h.life.first != Empty && h.life.first <= h.version }
+
+// checkComplete returns ErrTrimmed if the events do not suffice to rebuild the stream's state.
+func (h *history) checkComplete() error {
+	if h.from > 0 && h.life.begins >= h.from {
+		return fmt.Errorf("%s was deleted after version %d: %w", h.stream, h.from-1, ErrTrimmed)
+	}
+	if int64(len(h.records)) <= h.version-h.start() {
+		return fmt.Errorf("%s: %w", h.stream, ErrTrimmed)
+	}
+	return nil
+}
+
+// currentVersions asks the leaders for the versions of streams, in one round trip.
+func (s *Store) currentVersions(ctx context.Context, streams []string) (map[string]int64, error) {
+	if len(streams) == 0 {
+		return nil, nil
+	}
+	commands := make([]command, len(streams))
+	for i, stream := range streams {
+		commands[i] = command{"ESVER", stream}
+	}
+	replies, err := s.query(ctx, commands...)
+	if err != nil {
+		return nil, err
+	}
+	var d decoder
+	versions := make(map[string]int64, len(streams))
+	for i, stream := range streams {
+		versions[stream] = d.version(replies[i])
+	}
+	return versions, d.err
+}

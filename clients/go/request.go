@@ -1,0 +1,164 @@
+package sierradb
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"time"
+)
+
+const (
+	firstBackoff     = 8 * time.Millisecond
+	backoffDoublings = 6
+)
+
+// query sends commands that change nothing, in one round trip, until they succeed or ctx ends.
+func (s *Store) query(ctx context.Context, commands ...command) ([]any, error) {
+	return retryRead(ctx, func() ([]any, error) { return s.sendPooled(ctx, commands) })
+}
+
+// retryRead repeats a request that stores no events of the caller, until the request succeeds or ctx ends.
+func retryRead(ctx context.Context, send func() ([]any, error)) ([]any, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, &RetryTimeoutError{cause: err}
+	}
+	for attempt := 0; ; attempt++ {
+		replies, err := send()
+		if err == nil || classify(err) == permanent {
+			return replies, err
+		}
+		logRetry(ctx, attempt, err)
+		if err := backOff(ctx, attempt, err); err != nil {
+			return nil, &RetryTimeoutError{cause: err}
+		}
+	}
+}
+
+// write sends an idempotent command or transaction until it succeeds or ctx ends, and returns the last reply.
+func (s *Store) write(ctx context.Context, commands ...command) (any, error) {
+	mayBeStored := false
+	for attempt := 0; ; attempt++ {
+		replies, err := s.sendPooled(ctx, commands)
+		if err == nil {
+			return replies[len(replies)-1], nil
+		}
+		switch classify(err) {
+		case uncertain:
+			mayBeStored = true
+		case permanent, diskFull:
+			// Only a conflict proves that no earlier attempt was stored.
+			if mayBeStored && !isConflict(err) {
+				return nil, &RetryTimeoutError{OutcomeUnknown: true, cause: err}
+			}
+			return nil, err
+		}
+		logRetry(ctx, attempt, err)
+		if err := backOff(ctx, attempt, err); err != nil {
+			return nil, &RetryTimeoutError{OutcomeUnknown: mayBeStored, cause: err}
+		}
+	}
+}
+
+func logRetry(ctx context.Context, attempt int, err error) {
+	if attempt == 0 && ctx.Err() == nil {
+		slog.WarnContext(ctx, "sierradb: retrying", "error", err)
+	}
+}
+
+// backOff waits for a random time that grows with the attempt. If ctx ends, it returns an error that includes the reason.
+func backOff(ctx context.Context, attempt int, reason error) error {
+	if !sleep(ctx, rand.N(firstBackoff<<min(attempt, backoffDoublings))) {
+		// Wrapping the reason would make the timeout match an application's check for a final *Error.
+		return fmt.Errorf("%w: %v", ctx.Err(), reason)
+	}
+	return nil
+}
+
+// sleep reports whether the time has passed before the end of ctx.
+func sleep(ctx context.Context, duration time.Duration) bool {
+	select {
+	case <-ctx.Done():
+	case <-time.After(duration):
+	}
+	return ctx.Err() == nil
+}
+
+// sendPooled makes one attempt on a connection of the pool.
+func (s *Store) sendPooled(ctx context.Context, commands []command) ([]any, error) {
+	select {
+	case s.cluster.slots <- struct{}{}:
+		defer func() { <-s.cluster.slots }()
+	case <-ctx.Done():
+		return nil, &connectionError{cause: ctx.Err()}
+	}
+	n, conn := s.cluster.take()
+	replies, err := s.send(ctx, n, conn, commands)
+	s.cluster.put(n, conn)
+	if s.isClosed() {
+		s.cluster.closeIdle(n)
+	}
+	return replies, err
+}
+
+// send makes one attempt on the given connection, and tells the cluster how the node has behaved.
+func (s *Store) send(ctx context.Context, n *node, conn connection, commands []command) ([]any, error) {
+	if s.isClosed() {
+		return nil, ErrClosed
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, &connectionError{cause: err}
+	}
+	start := time.Now()
+	stop := context.AfterFunc(s.lifetime, conn.close)
+	defer stop()
+
+	replies, err := exchange(ctx, conn, commands)
+	_, lost := err.(*connectionError)
+	switch {
+	case !lost:
+		s.cluster.replied(n, err)
+	case ctx.Err() != nil:
+		s.cluster.abandoned(n, start)
+	default:
+		s.cluster.disconnected(n, err)
+	}
+	return replies, err
+}
+
+func exchange(ctx context.Context, conn connection, commands []command) ([]any, error) {
+	if commands[0][0] == "MULTI" {
+		if err := prepareTransaction(ctx, conn); err != nil {
+			return nil, err
+		}
+	}
+	return conn.roundTrip(ctx, commands)
+}
+
+// A session is a consumer's own connection, outside the pool. It stays with its node until one of its requests fails,
+// because each move of a member writes the group's state. A session is for one goroutine at a time.
+type session struct {
+	store *Store
+	node  *node
+	conn  connection
+}
+
+// send makes one attempt.
+func (s *session) send(ctx context.Context, words command) ([]any, error) {
+	if s.conn == nil {
+		s.node = s.store.cluster.currentNode()
+		s.conn = s.node.open(pollBlock)
+	}
+	replies, err := s.store.send(ctx, s.node, s.conn, []command{words})
+	if classify(err) != permanent || s.conn.isClosed() {
+		s.close()
+	}
+	return replies, err
+}
+
+func (s *session) close() {
+	if s.conn != nil {
+		s.conn.close()
+		s.conn = nil
+	}
+}

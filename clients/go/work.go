@@ -1,0 +1,131 @@
+package sierradb
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"time"
+)
+
+const (
+	maxDelay         = 24 * time.Hour
+	minDeliveryLimit = 2
+	maxDeliveryLimit = 1000
+)
+
+// Start is the position at which a new consumer group starts. The zero value is the first event.
+type Start struct{ arguments command }
+
+// FromLatest starts a group after the events that exist when the group is created.
+func FromLatest() Start { return Start{command{"FROM", "LATEST"}} }
+
+// FromTime starts a group at each partition's first event at or after a time.
+func FromTime(t time.Time) Start { return Start{command{"FROM", "TIME", max(0, t.UnixMilli())}} }
+
+// WorkOptions holds the optional settings of [Store.WorkWith].
+type WorkOptions struct {
+	Filter Filter
+
+	// Name identifies the member, and must be unique among the group's running workers. The default consists of the
+	// host name, the process id and a random suffix.
+	Name string
+
+	// Start applies only if this worker creates the group.
+	Start Start
+
+	// MaxDeliveries is the number of failures, from 2 to 1000, after which the group parks an event. It applies only if
+	// this worker creates the group. The default is no limit.
+	MaxDeliveries int
+
+	// Concurrency is the number of handlers that run at once, each for another stream. The default is 1.
+	Concurrency int
+
+	// Timeout limits each call of the handler. After this time, the handler's context ends, and the worker no longer
+	// protects its page from the group's member timeout. The event is rejected once the handler returns. The default
+	// is no limit.
+	Timeout time.Duration
+}
+
+func (o WorkOptions) validate() error {
+	switch {
+	case o.MaxDeliveries != 0 && (o.MaxDeliveries < minDeliveryLimit || o.MaxDeliveries > maxDeliveryLimit):
+		return invalidArgument("MaxDeliveries must be 0, or from %d to %d, got %d",
+			minDeliveryLimit, maxDeliveryLimit, o.MaxDeliveries)
+	case o.Concurrency < 0:
+		return invalidArgument("Concurrency must not be negative, got %d", o.Concurrency)
+	case o.Timeout < 0:
+		return invalidArgument("Timeout must not be negative, got %v", o.Timeout)
+	default:
+		return nil
+	}
+}
+
+// Work handles a group's events at least once, as the member name, and keeps each stream in order.
+//
+// A handler's error or panic rejects the event, and the later events of its stream wait. See also [Delay] and [Park].
+// When the context ends, Work waits for the handler, returns the remaining events to the group, and returns nil.
+func (s *Store) Work(
+	ctx context.Context, group, name string, filter Filter, handler func(context.Context, Event) error,
+) error {
+	return s.WorkWith(ctx, group, WorkOptions{Name: name, Filter: filter}, handler)
+}
+
+// WorkWith is like [Store.Work], with options.
+func (s *Store) WorkWith(
+	ctx context.Context, group string, options WorkOptions, handler func(context.Context, Event) error,
+) error {
+	if handler == nil {
+		return invalidArgument("a worker needs a handler")
+	}
+	if err := options.validate(); err != nil {
+		return err
+	}
+	if options.Name == "" {
+		options.Name = uniqueMemberName()
+	}
+
+	working, cancel := context.WithCancel(ctx)
+	defer cancel()
+	unlink := context.AfterFunc(s.lifetime, cancel)
+	defer unlink()
+	stopWatching := s.watchOrigin()
+	defer stopWatching()
+
+	m := newMember(s, group, options)
+	defer m.close()
+	if err := m.run(working, handler); err != nil {
+		return err
+	}
+	if ctx.Err() == nil {
+		return ErrClosed
+	}
+	return nil
+}
+
+func uniqueMemberName() string {
+	host, err := os.Hostname()
+	if err != nil {
+		host = "worker"
+	}
+	return fmt.Sprintf("%.64s-%d-%.8s", host, os.Getpid(), newUUID())
+}
+
+// A redeliveryError is a handler's choice of when its event is delivered again.
+type redeliveryError struct {
+	reason error
+	option command // of REJECT
+}
+
+func (e *redeliveryError) Error() string { return fmt.Sprint(e.reason) }
+
+func (e *redeliveryError) Unwrap() error { return e.reason }
+
+// Delay returns the error with which a handler receives its event again after a time, at most a day.
+func Delay(after time.Duration, reason error) error {
+	return &redeliveryError{reason: reason, option: command{"DELAY", max(1, min(after, maxDelay).Milliseconds())}}
+}
+
+// Park returns the error with which a handler holds back the stream until an operator retries or skips the event.
+func Park(reason error) error {
+	return &redeliveryError{reason: reason, option: command{"PARK"}}
+}

@@ -1,0 +1,184 @@
+package sierradb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func succeed(context.Context, Event) error { return nil }
+
+func taking(duration time.Duration) func(context.Context, Event) error {
+	return func(context.Context, Event) error {
+		time.Sleep(duration)
+		return nil
+	}
+}
+
+// A fakeGroup delivers one page, and records its settlement.
+type fakeGroup struct {
+	streams  string            // one letter for each event
+	refusals map[string]string // the error reply for an option
+	removed  bool
+
+	firstPoll    string
+	rejections   string
+	settledAfter time.Duration
+	extensions   int
+	left         bool
+}
+
+// work runs a worker for a simulated minute.
+func (g *fakeGroup) work(t *testing.T, options WorkOptions, handler func(context.Context, Event) error) {
+	synctest.Test(t, func(t *testing.T) {
+		start, settled := time.Now(), false
+		store := scriptedStore(func(_ context.Context, request string) ([]any, error) {
+			for option, reply := range g.refusals {
+				if strings.Contains(request, option) {
+					return nil, parseError(reply)
+				}
+			}
+			if strings.Contains(request, "EXTEND") {
+				return g.extend(), nil
+			}
+			_, settlement, acknowledges := strings.Cut(request, "ACK T")
+			if !acknowledges {
+				g.firstPoll = request
+				return pageReply(strings.Split(g.streams, "")...), nil
+			}
+			if !settled {
+				rejections, _, _ := strings.Cut(settlement, "COUNT")
+				settled, g.rejections, g.settledAfter = true, strings.TrimSpace(rejections), time.Since(start)
+			}
+			g.left = strings.Contains(request, "LEAVE")
+			time.Sleep(pollBlock)
+			return pageReply(), nil
+		})
+		errorIs(t, store.WorkWith(within(t, time.Minute), "g", options, handler), nil)
+		equal(t, g.left, true)
+	})
+}
+
+func (g *fakeGroup) extend() []any {
+	g.extensions++
+	if g.removed {
+		return []any{int64(0)}
+	}
+	return []any{int64(1)}
+}
+
+func TestFailureHoldsBackOnlyItsStream(t *testing.T) {
+	group, handled := fakeGroup{streams: "abcdeabcde"}, ""
+	group.work(t, WorkOptions{}, func(_ context.Context, event Event) error {
+		handled += event.Stream
+		switch event.Stream {
+		case "a":
+			return errors.New("größe")
+		case "b":
+			return fmt.Errorf("mail: %w", Delay(time.Second, errors.New("later")))
+		case "c":
+			return Park(errors.New("never"))
+		case "d":
+			panic("boom")
+		}
+		return nil
+	})
+	equal(t, handled, "abcdee")
+	equal(t, group.rejections,
+		"REJECT 0 0 größe REJECT 0 1 mail: later DELAY 1000 REJECT 0 2 never PARK REJECT 0 3 panic: boom")
+}
+
+func TestGoexitAcknowledgesNothing(t *testing.T) {
+	group := fakeGroup{streams: "aa"}
+	group.work(t, WorkOptions{Concurrency: 2}, func(context.Context, Event) error {
+		runtime.Goexit()
+		return nil
+	})
+	equal(t, group.rejections, "REJECT 0 0 "+errHandlerExited.Error())
+}
+
+func TestStoppingReleasesTheRest(t *testing.T) {
+	group := fakeGroup{streams: "abab"}
+	group.work(t, WorkOptions{}, func(ctx context.Context, _ Event) error {
+		<-ctx.Done()
+		return ctx.Err()
+	})
+	equal(t, group.rejections, "REJECT 0 0  RELEASE REJECT 0 1  RELEASE")
+}
+
+func TestSlowPageIsSettledEarly(t *testing.T) {
+	group := fakeGroup{streams: "aaaab"}
+	group.work(t, WorkOptions{}, taking(3*time.Second))
+	equal(t, group.rejections, "REJECT 0 2  RELEASE REJECT 0 4  RELEASE")
+	equal(t, group.settledAfter, 6*time.Second)
+}
+
+func TestRefusedReleaseBecomesADelay(t *testing.T) {
+	for _, refusal := range []string{"INVALIDARG got 'RELEASE'", "TRYAGAIN RELEASE needs support from every node"} {
+		group := fakeGroup{streams: "ab", refusals: map[string]string{"RELEASE": refusal}}
+		group.work(t, WorkOptions{}, taking(pageBudget))
+		equal(t, group.rejections, "REJECT 0 1 the worker has returned the event DELAY 1")
+	}
+}
+
+func TestRemovedMemberAbandonsItsPage(t *testing.T) {
+	group := fakeGroup{streams: "aaa", removed: true}
+	group.work(t, WorkOptions{}, taking(2*time.Second))
+	equal(t, group.rejections, "REJECT 0 1  RELEASE")
+}
+
+func TestTimeoutRejectsOnceTheHandlerReturns(t *testing.T) {
+	group := fakeGroup{streams: "a"}
+	group.work(t, WorkOptions{Timeout: 2500 * time.Millisecond}, func(ctx context.Context, _ Event) error {
+		<-ctx.Done()
+		time.Sleep(10 * time.Second)
+		return nil
+	})
+	equal(t, group.extensions, 2)
+	equal(t, group.settledAfter, 12500*time.Millisecond)
+	equal(t, group.rejections, "REJECT 0 0 the handler exceeded its timeout of 2.5s")
+}
+
+func TestConcurrencyKeepsStreamsInOrder(t *testing.T) {
+	var mu sync.Mutex
+	handled := map[string][]int64{}
+	group := fakeGroup{streams: "aaabbc"}
+	group.work(t, WorkOptions{Concurrency: 2}, func(_ context.Context, event Event) error {
+		time.Sleep(time.Second)
+		mu.Lock()
+		defer mu.Unlock()
+		handled[event.Stream] = append(handled[event.Stream], event.Version)
+		return nil
+	})
+	equal(t, handled, map[string][]int64{"a": {0, 1, 2}, "b": {3, 4}, "c": {5}})
+	equal(t, group.settledAfter, 3*time.Second)
+}
+
+func TestOptionsOfANewGroup(t *testing.T) {
+	options := WorkOptions{Start: FromLatest(), MaxDeliveries: 5}
+	current := fakeGroup{}
+	current.work(t, options, succeed)
+	contains(t, current.firstPoll, "MAXDELIVERIES 5 COUNT 100 FROM LATEST")
+
+	log := captureLog(t)
+	old := fakeGroup{refusals: map[string]string{"MAXDELIVERIES": "INVALIDARG got 'MAXDELIVERIES'"}}
+	old.work(t, options, succeed)
+	contains(t, log.String(), "EGROUP g MAXDELIVERIES 5")
+
+	if name := strings.Fields(old.firstPoll)[3]; strings.Contains(current.firstPoll, name) {
+		t.Errorf("two workers have the name %s", name)
+	}
+}
+
+func TestInvalidWorkOptions(t *testing.T) {
+	for _, options := range []WorkOptions{{MaxDeliveries: 1}, {Concurrency: -1}, {Timeout: -1}} {
+		err := scriptedStore().WorkWith(t.Context(), "g", options, succeed)
+		equal(t, errorAs[*Error](t, err).Code, "INVALIDARG")
+	}
+}
