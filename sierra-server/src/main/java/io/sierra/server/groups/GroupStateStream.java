@@ -55,6 +55,9 @@ final class GroupStateStream {
     /** The stream's last version, which may be a part or a client's event. */
     private long version = -1;
 
+    /** The version that the last append with an unknown outcome has, or may still get. */
+    private long uncertainVersion = -1;
+
     private StoredGroup stored = StoredGroup.NONE;
     private long writableNanos;
     private long capabilityCheckNanos;
@@ -76,7 +79,7 @@ final class GroupStateStream {
                         streamId,
                         streamId.defaultPartitionKey(),
                         RETRY_BACKOFF,
-                        GroupException::new);
+                        this::onRefused);
     }
 
     /** Passes the states before and after each change that this object stores to a listener. */
@@ -227,13 +230,19 @@ final class GroupStateStream {
         }
     }
 
-    /** Changes the group, if it exists. Stores nothing if the change returns an equal state. */
+    /**
+     * Changes the group, if it exists. Stores an equal state only to fence an append with an
+     * unknown outcome, which could otherwise add a member that its node has forgotten.
+     */
     void change(UnaryOperator<ConsumerGroup> change) throws GroupException, IOException {
         update(() -> {
+            boolean isCertain = version >= uncertainVersion;
             ConsumerGroup known = group();
-            ConsumerGroup next = known == null ? null : change.apply(known);
-            return next == null
-                    || new GroupState(next, options()).equals(stored.state())
+            if (known == null) {
+                return isCertain || tryStoreComplete(/* state= */ null, maxStateBytes());
+            }
+            ConsumerGroup next = change.apply(known);
+            return (isCertain && new GroupState(next, options()).equals(stored.state()))
                     || tryStore(next, maxStateBytes());
         });
     }
@@ -395,6 +404,13 @@ final class GroupStateStream {
         return stream.tryAppend(
                 new SystemStream.Change(
                         name, payload, metadata, version, appended -> version = appended));
+    }
+
+    private GroupException onRefused(Failure failure) {
+        if (failure.isOutcomeUnknown()) {
+            uncertainVersion = nextVersion();
+        }
+        return new GroupException(failure);
     }
 
     private static GroupException conflict() {

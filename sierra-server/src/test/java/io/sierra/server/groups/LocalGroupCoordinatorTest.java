@@ -9,6 +9,7 @@ import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.protocol.command.Command;
+import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.internal.ConsumerGroup;
@@ -72,6 +73,8 @@ final class LocalGroupCoordinatorTest {
 
     /** True if failing appends are stored nevertheless. */
     private boolean isStored;
+
+    private final List<AppendRequest> failedAppends = new ArrayList<>();
 
     /** True to simulate a node without a replica of any partition. */
     private boolean isRemote;
@@ -146,6 +149,7 @@ final class LocalGroupCoordinatorTest {
     }
 
     private @Nullable Failure fail(AppendRequest request) {
+        failedAppends.add(request);
         if (isStored) {
             BlockingAppend.to(
                     store,
@@ -638,6 +642,30 @@ final class LocalGroupCoordinatorTest {
         group.reconcile();
 
         assertThat(state().partitions()).allMatch(partition -> partition.next() == 0);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false", "true"})
+    void joinWithUnknownOutcome_cannotCommit_afterTheNodeHasForgottenTheMember(boolean groupExists)
+            throws Exception {
+        if (groupExists) {
+            join(new TestMember(ALL));
+            group.reconcile();
+        }
+        failure = new Failure.OutcomeUnknown(0);
+        assertThatThrownBy(() -> join(new TestMember(ALL))).hasMessageStartingWith("UNKNOWN");
+        failure = null;
+        group.reconcile();
+
+        AppendRequest late = failedAppends.getFirst();
+        assertThat(
+                        BlockingAppend.to(
+                                store,
+                                new Command.AppendMany(
+                                        late.partitionKey(), late.events(), late.checks())))
+                .isInstanceOf(AppendResult.Refused.class);
+        join(new TestMember(ALL));
+        assertThat(state().members()).hasSize(groupExists ? 2 : 1);
     }
 
     @Test

@@ -33,7 +33,7 @@ final class Cluster {
                     model.note("%s logs: %s", server, message);
                     boolean isBug =
                             message.contains("cannot")
-                                    && !message.contains("CLUSTERDOWN")
+                                    && !message.contains("UNKNOWN")
                                     && !message.contains("TRYAGAIN");
                     Rule.NO_ERRORS.check(!isBug, message);
                 };
@@ -101,11 +101,16 @@ final class Cluster {
         servers.set(server.index, start(server.index));
     }
 
-    /** Lets a long time pass cheaply, by making the servers' polling loops run less often. */
+    /** Lets a long time pass cheaply. */
     void idle(Duration duration) {
-        servers.forEach(server -> server.process.minTimeoutMillis = IDLE_TICK_MILLIS);
+        slowDownPolling(IDLE_TICK_MILLIS);
         Scheduler.sleep(duration.toMillis());
-        servers.forEach(server -> server.process.minTimeoutMillis = 0);
+        slowDownPolling(0);
         Scheduler.sleep(IDLE_TICK_MILLIS);
+    }
+
+    /** Makes the servers' polling loops run at most once in an interval. */
+    void slowDownPolling(long intervalMillis) {
+        servers.forEach(server -> server.process.minTimeoutMillis = intervalMillis);
     }
 }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.function.Executable;
 
 /** One run: periods of appends, deployments and failures, after which the group must catch up. */
 public final class GroupSimulation {
-    private static final int BUSY_STREAMS = 12;
+    private static final int BUSY_STREAMS = 8;
     private static final int MAX_WORKERS = 4;
     private static final List<Outcome> REJECTIONS =
             List.of(
@@ -49,7 +49,7 @@ public final class GroupSimulation {
         for (int left = Choices.between(1, 3); left > 0; left--) {
             startWorker();
         }
-        Scheduler.sleep(500);
+        Scheduler.sleep(200);
         for (int hour = 0; hour < setup.idleHours(); hour++) {
             runSteps();
             Scheduler.sleep(2L * setup.timeoutMillis());
@@ -60,7 +60,8 @@ public final class GroupSimulation {
     }
 
     private void runSteps() {
-        for (int left = Choices.between(15, 45); left > 0; left--) {
+        boolean isLong = setup.burstStreams() == Setup.LARGE_BURST || Choices.oneIn(20);
+        for (int left = isLong ? 40 : Choices.between(6, 16); left > 0; left--) {
             switch (Choices.between(0, 11)) {
                 case 0, 1, 2 -> append();
                 case 3, 4 -> deploy();
@@ -77,7 +78,7 @@ public final class GroupSimulation {
     }
 
     private void append() {
-        for (int left = Choices.between(1, 10); left > 0; left--) {
+        for (int left = Choices.between(1, 8); left > 0; left--) {
             model.append(
                     Choices.between(1, BUSY_STREAMS),
                     Choices.oneIn(6) ? randomScript() : List.of());
@@ -101,18 +102,42 @@ public final class GroupSimulation {
     private void failMany() {
         if (!hadBurst) {
             hadBurst = true;
-            List<Outcome> script =
-                    Collections.nCopies(Choices.between(1, 4), Choices.oneOf(REJECTIONS));
-            for (int i = 1; i <= setup.burstStreams(); i++) {
-                model.append(BUSY_STREAMS + i, script);
-            }
-            Scheduler.sleep(5L * setup.burstStreams());
+            appendBurst();
         } else {
             model.usualOutcome = Choices.oneOf(List.of(Outcome.FAILURE, Outcome.DELAY));
             model.note("an outage begins");
             append();
             Scheduler.sleep(Choices.between(0, 300));
             model.usualOutcome = Outcome.SUCCESS;
+        }
+    }
+
+    private void appendBurst() {
+        List<Outcome> script =
+                Collections.nCopies(
+                        Choices.between(1, 3),
+                        Choices.oneOf(List.of(Outcome.FAILURE, Outcome.DELAY, Outcome.PARK)));
+        boolean isOutage = setup.burstStreams() >= Model.OUTAGE_STREAMS;
+        if (isOutage) {
+            exhaustDeliveries(BUSY_STREAMS + setup.burstStreams() + 1);
+        }
+        for (int i = 1; i <= setup.burstStreams(); i++) {
+            model.append(BUSY_STREAMS + i, script);
+        }
+        if (isOutage) {
+            Scheduler.sleep(2_000);
+            operator.inspectFailures();
+            exhaustDeliveries(BUSY_STREAMS + setup.burstStreams() + 2);
+        }
+    }
+
+    /** Appends a poison event, which a group with a short backoff has then parked. */
+    private void exhaustDeliveries(int stream) {
+        model.append(stream, Collections.nCopies(10, Outcome.FAILURE));
+        Scheduler.sleep(1_000);
+        for (int i = 0; i < 10; i++) {
+            Scheduler.sleep(150);
+            operator.inspectFailures();
         }
     }
 
@@ -127,6 +152,12 @@ public final class GroupSimulation {
         }
         if (workers.isEmpty() || !Choices.oneIn(3)) {
             startWorker();
+        }
+        if (Choices.oneIn(3)) { // steady traffic during the rebalance
+            for (int i = 0; i < 20; i++) {
+                model.append(Choices.between(1, BUSY_STREAMS), List.of());
+                Scheduler.sleep(12);
+            }
         }
     }
 
@@ -146,6 +177,8 @@ public final class GroupSimulation {
             Scheduler.sleep(Choices.between(0, 50));
             cluster.injectFault();
             Scheduler.sleep(100);
+        } else if (setup.hasFaults() && Choices.oneIn(3)) {
+            hangOnPoisonEvent();
         } else if (setup.hasFaults()) {
             Choices.oneOf(workers).incident = Choices.oneOf(List.of(Worker.Incident.values()));
         } else if (Choices.oneIn(4)) {
@@ -153,20 +186,33 @@ public final class GroupSimulation {
         }
     }
 
+    /** Lets a handler time out, and then report a failure of the same delivery. */
+    private void hangOnPoisonEvent() {
+        workers.forEach(worker -> worker.incident = Worker.Incident.HANG);
+        model.append(Choices.between(1, BUSY_STREAMS), Collections.nCopies(6, Outcome.FAILURE));
+        Scheduler.sleep(100);
+        workers.forEach(worker -> worker.incident = Worker.Incident.NONE);
+        Scheduler.sleep(setup.timeoutMillis() + 1_600L);
+        operator.inspectFailures();
+    }
+
     /** Fixes all handlers, and waits until every event has succeeded and the lag is zero. */
     private void catchUp() {
         operator.inspectFailures();
         model.events.forEach(event -> event.script.clear());
         List<TrackedEvent> left = new ArrayList<>(model.events);
-        for (int round = 0; round < 200; round++) {
+        for (int round = 0; round < 600 && !left.isEmpty(); round++) {
             operator.retryAll();
-            Scheduler.sleep(1_500);
+            Scheduler.sleep(500);
             left.removeIf(event -> event.isDone);
-            if (operator.inspectLag() == 0 && left.isEmpty()) {
-                return;
-            }
         }
         Rule.NO_LOSS.check(left.isEmpty(), "no worker receives", left);
-        Rule.VISIBLE_WORK.check(operator.inspectLag() == 0, "the lag stays above zero");
+
+        cluster.slowDownPolling(500);
+        for (int round = 0; operator.inspectLag() > 0; round++) {
+            Rule.VISIBLE_WORK.check(round < 100, "the lag stays above zero");
+            Scheduler.sleep(2_500);
+            operator.retryAll();
+        }
     }
 }

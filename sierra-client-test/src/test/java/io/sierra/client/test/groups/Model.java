@@ -23,7 +23,7 @@ final class Model {
     /** Covers the checkpoint interval, and the time that a member has to hand partitions over. */
     private static final long RECOVERY_MILLIS = 6_000;
 
-    private static final int OUTAGE_STREAMS = 100;
+    static final int OUTAGE_STREAMS = 100;
 
     final Setup setup;
     final SharedLog log;
@@ -123,8 +123,7 @@ final class Model {
         note("%s receives %s", client, error.text());
         Rule.NO_ERRORS.check(
                 !isFaultlessSince(System.currentTimeMillis())
-                        && error.text()
-                                .matches("(LOST|TRYAGAIN|CLUSTERDOWN|NOTFOUND|ACTORSTOPPED) .*"),
+                        && error.text().matches("(LOST|TRYAGAIN|UNKNOWN|NOTFOUND|ACTORSTOPPED) .*"),
                 client,
                 "receives",
                 error.text());

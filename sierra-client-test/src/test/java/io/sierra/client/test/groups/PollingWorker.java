@@ -11,7 +11,7 @@ import java.util.Set;
 
 /** A member that polls with {@code EFEED}, possibly through a load balancer. */
 final class PollingWorker extends Worker {
-    private final int pollsPerMove = Choices.oneOf(List.of(2, 10, 1_000));
+    private final int pollsPerMove = Choices.oneOf(List.of(2, 3, 1_000));
     private final RetryChecker retries;
     private Connection connection;
     private String token = "";

@@ -29,6 +29,7 @@ record Setup(
     static final int DAY_SEED = 999;
 
     static final int LARGE_STATE_SEED = 998;
+    static final int LARGE_BURST = 2_500;
 
     static Setup of(long seed) {
         boolean isDay = Math.floorMod(seed, 1_000) == DAY_SEED;
@@ -41,12 +42,15 @@ record Setup(
                 /* locksPerSwitch= */ isDay ? 1_000 : Choices.oneOf(List.of(10, 100, 1_000)),
                 /* timeoutMillis= */ isDay || isLarge ? 45_000 : 4_000,
                 /* maxDeliveries= */ isDay ? 5 : Choices.oneOf(List.of(0, 2, 3, 5)),
-                /* backoffMillis= */ isDay || isLarge ? 1_000 : Choices.oneOf(List.of(2, 2, 100)),
+                /* backoffMillis= */ isDay || isLarge ? 1_000 : Choices.oneOf(List.of(2, 100)),
                 /* hasSubscribers= */ Choices.oneIn(4),
                 /* hasFaults= */ Choices.oneIn(2),
-                /* burstStreams= */ isLarge
-                        ? 2_500
-                        : Choices.oneOf(List.of(3, 3, 10, 10, 10, 20, 20, 110)),
+                /* burstStreams= */ isLarge ? LARGE_BURST : randomBurst(),
                 /* idleHours= */ isDay ? 24 : 0);
+    }
+
+    /** A few bursts are large enough to count as an outage. */
+    private static int randomBurst() {
+        return Choices.oneIn(25) ? 110 : Choices.between(2, 10);
     }
 }

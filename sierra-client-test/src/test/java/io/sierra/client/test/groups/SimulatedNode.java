@@ -59,22 +59,27 @@ final class SimulatedNode implements Node {
     /** Blocks, which makes no difference, because a group waits for each of its appends. */
     @Override
     public @Nullable Failure offer(AppendRequest request) {
-        Failure failure =
-                new Failure.NoLeader(log.partitioning.partitionOf(request.partitionKey()));
+        int partitionId = log.partitioning.partitionOf(request.partitionKey());
         awaitNetwork();
         if (Scheduler.process().storageFails()) {
-            return failure;
+            return new Failure.NoLeader(partitionId);
         }
-        AppendResult result = log.append(request.partitionKey(), request.events());
+        AppendResult result;
+        if (Scheduler.process().storageFails()) {
+            Scheduler.process().start(() -> commitLate(request));
+            result = new AppendResult.Refused(new Failure.OutcomeUnknown(partitionId));
+        } else {
+            result = log.append(request.partitionKey(), request.events());
+        }
         awaitNetwork();
-        request.sink()
-                .completed(
-                        request,
-                        Scheduler.process().storageFails()
-                                ? new AppendResult.Refused(failure)
-                                : result);
+        request.sink().completed(request, result);
         request.sink().flush();
         return null;
+    }
+
+    private void commitLate(AppendRequest request) {
+        Scheduler.sleep(Choices.between(0, 3 * maxLatencyMillis));
+        var _ = log.append(request.partitionKey(), request.events());
     }
 
     @Override
