@@ -91,9 +91,22 @@ final class FailedEventReader {
                 .orElse(null);
     }
 
-    Failed describePause(int partitionId, PartitionState share, ConsumerGroup group) {
-        PartitionFailures failures = share.failures();
-        Group.Member owner = share.owner() == null ? null : group.memberOf(share.owner());
+    Failed describePause(int partitionId, FailedStream released, Group.@Nullable Member owner) {
+        return new Failed(
+                partitionId,
+                Cause.UNACKNOWLEDGED,
+                released.attempts().deliveries(),
+                /* parkedMillis= */ 0,
+                released.dueMillis(),
+                owner == null ? null : owner.name(),
+                released.id(),
+                released.version(),
+                contentsOf(partitionId, released.sequence(), /* reason= */ null));
+    }
+
+    Failed describePause(int partitionId, PartitionState partition, ConsumerGroup group) {
+        PartitionFailures failures = partition.failures();
+        Group.Member owner = partition.owner() == null ? null : group.memberOf(partition.owner());
         Contents contents = contentsOf(partitionId, failures.blamed(), /* reason= */ null);
         return new Failed(
                 partitionId,

@@ -98,9 +98,9 @@ record FilterHistory(
         if (saved == null) {
             return group;
         }
-        List<PartitionState> shares = new ArrayList<>();
+        List<PartitionState> states = new ArrayList<>();
         for (PartitionState old : saved.partitions()) {
-            PartitionFailures now = group.partitions().get(shares.size()).failures();
+            PartitionFailures now = group.partitions().get(states.size()).failures();
             FailedStreams streams =
                     old.failed()
                             .changing(
@@ -115,11 +115,11 @@ record FilterHistory(
                                                 ? stream.retried()
                                                 : stream;
                                     });
-            shares.add(
+            states.add(
                     new PartitionState(
                             old.next(), null, PartitionFailures.of(now.epoch() + 1, streams)));
         }
-        return group.withPartitions(shares);
+        return group.withPartitions(states);
     }
 
     /**
@@ -157,9 +157,9 @@ record FilterHistory(
     }
 
     private static boolean hasPassed(ConsumerGroup earlier, EventView event) {
-        PartitionState share = earlier.partitions().get(event.partitionId());
-        return event.partitionSequence() < share.next()
-                && !share.isOpen(streamIdOf(event).toString(), event.partitionSequence());
+        PartitionState partition = earlier.partitions().get(event.partitionId());
+        return event.partitionSequence() < partition.next()
+                && !partition.isOpen(streamIdOf(event).toString(), event.partitionSequence());
     }
 
     /** Which system streams a filter selects also depends on the kind of member. */
@@ -195,7 +195,8 @@ record FilterHistory(
                 /* generation= */ 0,
                 List.of(),
                 group.partitions().stream()
-                        .map(share -> new PartitionState(share.next(), null, share.failures()))
+                        .map(partition ->
+                                new PartitionState(partition.next(), null, partition.failures()))
                         .toList());
     }
 
@@ -203,9 +204,9 @@ record FilterHistory(
         return IntStream.range(0, group.partitions().size())
                 .anyMatch(id -> {
                     long end = earlier.partitions().get(id).next();
-                    PartitionState share = group.partitions().get(id);
-                    return share.next() < end
-                            || share.failed().all().stream()
+                    PartitionState partition = group.partitions().get(id);
+                    return partition.next() < end
+                            || partition.failed().all().stream()
                                     .anyMatch(stream -> stream.sequence() < end);
                 });
     }

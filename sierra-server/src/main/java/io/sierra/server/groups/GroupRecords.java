@@ -63,8 +63,9 @@ final class GroupRecords {
         ObjectNode text =
                 GroupText.toJson(
                         state.fenced()
-                                .withEachPartition(share ->
-                                        new PartitionState(share.firstOpen(), share.owner())));
+                                .withEachPartition(partition ->
+                                        new PartitionState(
+                                                partition.firstOpen(), partition.owner())));
         JsonNode patch = difference(text, headOf(state.fenced()));
         text.put("snapshot", true).set("patch", patch);
         return new GroupRecords(text, rowsOf(withoutStreams(state), state));
@@ -112,14 +113,15 @@ final class GroupRecords {
     }
 
     private static GroupState withoutStreams(GroupState state) {
-        return state.withEachPartition(share -> share.with(FailedStreams.NONE));
+        return state.withEachPartition(partition -> partition.with(FailedStreams.NONE));
     }
 
     /** Returns the failed streams by filter and partition. */
     private static List<FailedStreams> tablesOf(GroupState state) {
         List<FailedStreams> tables = new ArrayList<>();
         state.filters()
-                .forEach(each -> each.partitions().forEach(share -> tables.add(share.failed())));
+                .forEach(each ->
+                        each.partitions().forEach(partition -> tables.add(partition.failed())));
         return tables;
     }
 
@@ -217,7 +219,7 @@ final class GroupRecords {
         GroupState state() throws IOException {
             Iterator<FailedStreams> each = tables.iterator();
             return GroupText.stateOf(head)
-                    .withEachPartition(share -> share.with(each.next().settled()));
+                    .withEachPartition(partition -> partition.with(each.next().settled()));
         }
 
         private static JsonNode patched(JsonNode old, JsonNode patch) {

@@ -53,11 +53,16 @@ record GroupReporter(ConsumerGroup group, FailedEventReader events, Predicate<St
         List<Failed> pauses = new ArrayList<>();
         Set<Group.Member> limited = new HashSet<>();
         for (int id = 0; id < group.partitions().size(); id++) {
-            PartitionState share = group.partitions().get(id);
-            Group.Member owner = share.owner() == null ? null : group.memberOf(share.owner());
-            if (RedeliveryBackoff.pauses(
-                    share.failures(), group, options.backoffMillis(), nowMillis)) {
-                pauses.add(events.describePause(id, share, group));
+            PartitionState partition = group.partitions().get(id);
+            Group.Member owner =
+                    partition.owner() == null ? null : group.memberOf(partition.owner());
+            FailedStream released =
+                    RedeliveryBackoff.pausingStream(partition, options.backoffMillis(), nowMillis);
+            if (released != null) {
+                pauses.add(events.describePause(id, released, owner));
+            } else if (RedeliveryBackoff.pauses(
+                    partition.failures(), group, options.backoffMillis(), nowMillis)) {
+                pauses.add(events.describePause(id, partition, group));
             } else if (isFull && owner != null && limited.add(owner)) {
                 pauses.add(
                         new Failed(id, Cause.PARKED_LIMIT, 0, 0, 0, owner.name(), null, 0, null));
@@ -132,11 +137,11 @@ record GroupReporter(ConsumerGroup group, FailedEventReader events, Predicate<St
 
     private int count(State state) {
         return group.partitions().stream()
-                .mapToInt(share -> (int) visible(share, state).count())
+                .mapToInt(partition -> (int) visible(partition, state).count())
                 .sum();
     }
 
-    private Stream<FailedStream> visible(PartitionState share, State state) {
-        return share.failed().in(state).stream().filter(stream -> isVisible.test(stream.id()));
+    private Stream<FailedStream> visible(PartitionState partition, State state) {
+        return partition.failed().in(state).stream().filter(stream -> isVisible.test(stream.id()));
     }
 }

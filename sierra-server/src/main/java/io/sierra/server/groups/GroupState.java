@@ -32,7 +32,7 @@ record GroupState(ConsumerGroup group, GroupOptions options) {
 
     /** See {@link FailedStreams#settled}. */
     GroupState settled() {
-        return withEachPartition(share -> share.with(share.failed().settled()));
+        return withEachPartition(partition -> partition.with(partition.failed().settled()));
     }
 
     GroupState withGeneration(long generation) {

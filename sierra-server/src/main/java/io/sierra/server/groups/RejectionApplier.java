@@ -23,10 +23,6 @@ import org.jspecify.annotations.Nullable;
  * outdated request therefore counts no delivery. Use one instance for one change.
  */
 final class RejectionApplier {
-    /**
-     * So many delayed streams indicate an outage, during which the delivery limit parks nothing.
-     */
-    private static final int OUTAGE_STREAMS = 100;
 
     /** How the rejecting member relates to the group. */
     enum Sender {
@@ -41,7 +37,7 @@ final class RejectionApplier {
     }
 
     private final ConsumerGroup before;
-    private final List<PartitionState> shares;
+    private final List<PartitionState> states;
     private final long backoffMillis;
     private final long nowMillis;
 
@@ -59,7 +55,7 @@ final class RejectionApplier {
             int capacity,
             long nowMillis) {
         this.before = before;
-        this.shares = new ArrayList<>(acknowledged.partitions());
+        this.states = new ArrayList<>(acknowledged.partitions());
         this.backoffMillis = backoffMillis;
         this.nowMillis = nowMillis;
         this.room = (long) capacity - before.failedCount();
@@ -69,35 +65,22 @@ final class RejectionApplier {
     ConsumerGroup apply(List<RejectedEvent> events, Sender sender) {
         events.stream()
                 .sorted(Comparator.comparingLong(each -> each.request().sequence()))
-                .forEach(each -> shares.set(each.request().partitionId(), with(each, sender)));
-        if (!exhausted.isEmpty() && !isOutage()) {
+                .forEach(each -> states.set(each.request().partitionId(), with(each, sender)));
+        if (!exhausted.isEmpty() && !before.withPartitions(states).isInOutage()) {
             exhausted.forEach(this::park);
         }
-        return before.withPartitions(shares);
-    }
-
-    /** Also counts the delayed streams whose delay an operator has just ended. */
-    private boolean isOutage() {
-        long delayed = 0;
-        for (PartitionState share : shares) {
-            delayed += share.failed().in(State.DELAYED).size();
-            delayed +=
-                    share.failed().in(State.RETRYING).stream()
-                            .limit(OUTAGE_STREAMS)
-                            .filter(stream -> stream.attempts().deliveries() > 0)
-                            .count();
-        }
-        return delayed >= OUTAGE_STREAMS;
+        return before.withPartitions(states);
     }
 
     private void park(Unacknowledged.Event event) {
-        PartitionState share = shares.get(event.partitionId());
-        FailedStream stream = share.failed().find(event.stream());
+        PartitionState partition = states.get(event.partitionId());
+        FailedStream stream = partition.failed().find(event.stream());
         // Another rejection of the request may have voided the partition's changes.
         FailedStream previous =
                 before.partitions().get(event.partitionId()).failed().find(event.stream());
         if (stream != null && !stream.equals(previous)) {
-            shares.set(event.partitionId(), share.with(share.failed().with(stream.parked())));
+            states.set(
+                    event.partitionId(), partition.with(partition.failed().with(stream.parked())));
         }
     }
 
@@ -105,7 +88,7 @@ final class RejectionApplier {
         boolean restarts = sender != Sender.OWNER;
         int id = rejected.request().partitionId();
         PartitionState old = before.partitions().get(id);
-        PartitionState share = shares.get(id);
+        PartitionState partition = states.get(id);
         Unacknowledged.Event event = rejected.event();
         if (restarts && (event == null || !old.isOpen(event.stream(), event.sequence()))) {
             return old; // voids the token, whose member has skipped the stream's later events
@@ -121,50 +104,59 @@ final class RejectionApplier {
                 return old.restarted();
             }
             next = previous.fenced();
-        } else if (share.isOpen(event.stream(), event.sequence())) {
-            FailedStream current = share.failed().find(event.stream());
+        } else if (partition.isOpen(event.stream(), event.sequence())) {
+            FailedStream current = partition.failed().find(event.stream());
             if (restarts || previous == null || current == null) {
-                return share;
+                return partition;
             }
             next = current.fenced(); // the member will also skip a retry that is in flight
         } else if (previous == null && room-- <= 0) {
             return rejected.request().isRelease()
-                    ? rewound(share, event, old)
-                    : heldBack(share, event, old.failures().deliveriesWith(event));
+                    ? rewound(partition, event, old)
+                    : heldBack(partition, event, old.failures().deliveriesWith(event));
         } else if (rejected.request().isRelease()) {
-            next = released(event, old);
+            next = released(event, old, sender);
         } else {
             next = failed(rejected, event, old, sender);
         }
-        PartitionState changed = share.with(share.failed().with(next));
+        PartitionState changed = partition.with(partition.failed().with(next));
         return restarts ? changed.restarted() : changed;
     }
 
     /** Releases an event for whose stream the group has no room. */
     private static PartitionState rewound(
-            PartitionState share, Unacknowledged.Event event, PartitionState old) {
-        PartitionFailures failures = old.failures().moved(event.sequence()).with(share.failed());
-        return new PartitionState(event.sequence(), share.owner(), failures).restarted();
+            PartitionState partition, Unacknowledged.Event event, PartitionState old) {
+        PartitionFailures failures =
+                old.failures().moved(event.sequence()).with(partition.failed());
+        return new PartitionState(event.sequence(), partition.owner(), failures).restarted();
     }
 
     /** Pauses the partition at an event. The delivery limit ignores such a rejection. */
     private PartitionState heldBack(
-            PartitionState share, Unacknowledged.Event event, int deliveries) {
+            PartitionState partition, Unacknowledged.Event event, int deliveries) {
         long delay =
                 RedeliveryBackoff.delayMillis(backoffMillis, deliveries, before.maxDeliveries());
-        long epoch = Epochs.recording(nowMillis + delay, share.failures().epoch() + 1);
+        long epoch = Epochs.recording(nowMillis + delay, partition.failures().epoch() + 1);
         return new PartitionState(
                 event.sequence(),
-                share.owner(),
+                partition.owner(),
                 new PartitionFailures(
-                        epoch, /* suspectsEnd= */ 0, event.sequence(), deliveries, share.failed()));
+                        epoch,
+                        /* suspectsEnd= */ 0,
+                        event.sequence(),
+                        deliveries,
+                        partition.failed()));
     }
 
     /** Leaves an event as it was before its delivery, so a retry stays a retry. */
-    private FailedStream released(Unacknowledged.Event event, PartitionState old) {
+    private FailedStream released(Unacknowledged.Event event, PartitionState old, Sender sender) {
         FailedStream previous = old.failed().find(event.stream());
         if (previous != null) {
             return previous.advancedTo(event.sequence(), event.version()).fenced();
+        }
+        Attempts attempts = old.attemptsOf(event);
+        if (sender == Sender.DEPARTED && attempts.deliveries() == 0) {
+            attempts = Attempts.NONE; // an event that was never begun has not caused the timeout
         }
         return new FailedStream(
                 event.stream(),
@@ -173,14 +165,13 @@ final class RejectionApplier {
                 Epochs.first(nowMillis),
                 State.RELEASED,
                 /* dueMillis= */ 0,
-                old.failures().attemptsOf(event));
+                attempts);
     }
 
     private FailedStream failed(
             RejectedEvent rejected, Unacknowledged.Event event, PartitionState old, Sender sender) {
         FailedStream previous = old.failed().find(event.stream());
-        Attempts earlier =
-                previous == null ? old.failures().attemptsOf(event) : old.attemptsOf(event);
+        Attempts earlier = old.attemptsOf(event);
         Attempts attempts = attemptsAfter(rejected, earlier, sender);
         long delay = rejected.request().delayMillis();
         State state = delay == Rejection.PARK ? State.PARKED : State.DELAYED;

@@ -72,8 +72,8 @@ final class CheckpointRewinderTest {
                 new GroupStateStream(node, GROUP, new GroupCache(), ConsumerClock.SYSTEM);
         PartitionFailures parked =
                 PartitionFailures.NONE
-                        .with(new Unacknowledged.Event(0, 79, "kept", 0), 1)
-                        .with(new Unacknowledged.Event(0, 80, "lost", 0), 1);
+                        .parking(new Unacknowledged.Event(0, 79, "kept", 0), 1)
+                        .parking(new Unacknowledged.Event(0, 80, "lost", 0), 1);
         stream.createOrChange(_ ->
                 new ConsumerGroup(
                         new Group.Filter(List.of(), ""),

@@ -135,7 +135,7 @@ final class GroupStreamParkingTest {
     @Test
     void streamParkedInTheFirstEpoch_isStoredWithAnEpochThatOlderServersHonor() throws IOException {
         PartitionFailures failures =
-                PartitionFailures.NONE.with(new Unacknowledged.Event(0, 4, "a", 0), 1);
+                PartitionFailures.NONE.parking(new Unacknowledged.Event(0, 4, "a", 0), 1);
         group = group.withPartitions(List.of(new PartitionState(5, MEMBER.id(), failures)));
 
         byte[] text = GroupText.write(group);

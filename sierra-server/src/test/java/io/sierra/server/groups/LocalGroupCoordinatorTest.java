@@ -190,7 +190,7 @@ final class LocalGroupCoordinatorTest {
                 new PartitionState(
                         1,
                         POLLER,
-                        PartitionFailures.NONE.with(new Unacknowledged.Event(0, 0, "s", 0), 0));
+                        PartitionFailures.NONE.parking(new Unacknowledged.Event(0, 0, "s", 0), 0));
         ConsumerGroup parked = new ConsumerGroup(ALL, 0, List.of(), List.of(share));
 
         var obsolete =
@@ -553,7 +553,7 @@ final class LocalGroupCoordinatorTest {
         Unacknowledged.Event event = new Unacknowledged.Event(0, 1, "s", 0);
         change(known -> {
             List<PartitionState> shares = new ArrayList<>(known.partitions());
-            shares.set(0, new PartitionState(3, null, PartitionFailures.NONE.with(event, 1)));
+            shares.set(0, new PartitionState(3, null, PartitionFailures.NONE.parking(event, 1)));
             return known.withPartitions(shares);
         });
         joinRelease(1);

@@ -128,19 +128,35 @@ final class RejectionApplierTest {
     }
 
     @Test
+    void crashes_addUpAcrossADelay_andARepeatedReportCountsOnce() {
+        group = group.withMaxDeliveries(2);
+        reject(0, 5);
+        crashOnRetry(0);
+        crashOnRetry(0);
+        assertThat(stream(0).attempts().failures()).isEqualTo(1);
+
+        reject(0, 5);
+        crashOnRetry(0);
+
+        assertThat(stream(0).state()).isEqualTo(State.PARKED);
+    }
+
+    @Test
+    void releaseAfterATimeout_clearsTheSuspicion() {
+        var page = new Unacknowledged(Map.of(0, 2L), /* only= */ null);
+        group = group.withMaxDeliveries(2).suspecting(MEMBER.id(), page, NOW_MILLIS, 0);
+        sender = Sender.DEPARTED;
+
+        reject(1, Rejection.RELEASE);
+
+        assertThat(stream(1).attempts()).isEqualTo(FailedStream.Attempts.NONE);
+    }
+
+    @Test
     void lateRequests_unparkNothing() {
         group = group.withMaxDeliveries(2);
         reject(0);
-        var retry =
-                new RetriedEvent(
-                        0,
-                        0,
-                        StreamProgress.of(0, stream(0), 1, 1),
-                        /* isProbe= */ true,
-                        /* isSuspect= */ false);
-        for (int i = 0; i < 2; i++) {
-            group = group.suspecting(retry, /* isSole= */ true, NOW_MILLIS, 0);
-        }
+        crashOnRetry(0);
         sender = Sender.DEPARTED;
 
         reject(0, 5);
@@ -205,6 +221,16 @@ final class RejectionApplierTest {
 
     private FailedStream stream(long sequence) {
         return Objects.requireNonNull(group.partitions().getFirst().failed().find("s" + sequence));
+    }
+
+    private void crashOnRetry(long sequence) {
+        var progress = StreamProgress.of(0, stream(sequence), sequence + 1, 1);
+        var retry =
+                new RetriedEvent(
+                        sequence, 0, progress, /* isProbe= */ true, /* isSuspect= */ false);
+        group =
+                group.suspecting(
+                        retry, /* isSole= */ true, NOW_MILLIS, Groups.DEFAULT_BACKOFF_MILLIS);
     }
 
     private void crash(long sequence) {

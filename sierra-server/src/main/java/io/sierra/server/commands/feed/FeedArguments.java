@@ -265,6 +265,10 @@ final class FeedArguments {
         return rejections.stream().anyMatch(Rejection::isRelease);
     }
 
+    boolean onlyReleases() {
+        return releases() && rejections.stream().allMatch(Rejection::isRelease);
+    }
+
     boolean leaves() {
         return leaves;
     }

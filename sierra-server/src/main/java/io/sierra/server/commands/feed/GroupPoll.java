@@ -189,8 +189,9 @@ final class GroupPoll extends FeedReply {
                         merger.room(),
                         events,
                         id -> readable.contains(id) && page.token().next()[id] <= cut[id]);
-        if (arguments.releases()) {
-            // A slow member would otherwise release the retries of every page.
+        if (arguments.onlyReleases()) {
+            // A slow member would otherwise release the retries of every page. After a failure,
+            // the retries come last, so that failing retries cannot use up every page either.
             Collections.rotate(events, retries.events().size());
         }
         retries = released.with(retries, page.token().next());

@@ -19,14 +19,17 @@ import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
+import io.sierra.server.groups.Unacknowledged;
 import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.groups.internal.Rejection;
+import io.sierra.server.groups.internal.RetriedEvent;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -69,6 +72,9 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
 
     /** Set if a rejection was not stored. A pipelined EACK must not pass the rejected event. */
     @Published private volatile boolean ignoresAcknowledgements;
+
+    /** Set before a release is handed to the group's thread, which reads the field. */
+    private boolean hasReleased;
 
     ConsumerGroupMemberFeed(
             String groupName,
@@ -157,6 +163,7 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
         }
         try {
             if (page != null) {
+                hasReleased |= rejection.isRelease();
                 var _ = store(page); // an outdated event is delivered again anyway
             }
         } catch (GroupException | IOException | RuntimeException e) {
@@ -203,6 +210,23 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
     @Override
     public String name() {
         return clientName;
+    }
+
+    @Override
+    public Unacknowledged unacknowledged(long generation) {
+        return hasStoppedAfterRelease() ? Unacknowledged.NONE : super.unacknowledged(generation);
+    }
+
+    @Override
+    public List<RetriedEvent> unacknowledgedRetries(long generation) {
+        return hasStoppedAfterRelease() ? List.of() : super.unacknowledgedRetries(generation);
+    }
+
+    /**
+     * Released events are pushed again at once, so a subscriber cannot stop without holding some.
+     */
+    private boolean hasStoppedAfterRelease() {
+        return hasReleased && subscription.hasEnded();
     }
 
     @Override

@@ -44,6 +44,8 @@ public record ConsumerGroup(
         List<PartitionState> partitions,
         @Nullable Timeout lastTimeout,
         int maxDeliveries) {
+    private static final int OUTAGE_STREAMS = 100;
+
     public ConsumerGroup {
         members = List.copyOf(members);
         partitions = List.copyOf(partitions);
@@ -66,18 +68,18 @@ public record ConsumerGroup(
                 filter, generation, newMembers, newPartitions, lastTimeout, maxDeliveries);
     }
 
-    public ConsumerGroup withPartitions(List<PartitionState> shares) {
-        return with(members, shares);
+    public ConsumerGroup withPartitions(List<PartitionState> states) {
+        return with(members, states);
     }
 
     public ConsumerGroup withEach(UnaryOperator<PartitionState> change) {
         return withPartitions(partitions.stream().map(change).toList());
     }
 
-    private ConsumerGroup with(int partitionId, PartitionState share) {
-        List<PartitionState> shares = new ArrayList<>(partitions);
-        shares.set(partitionId, share);
-        return withPartitions(shares);
+    private ConsumerGroup with(int partitionId, PartitionState partition) {
+        List<PartitionState> states = new ArrayList<>(partitions);
+        states.set(partitionId, partition);
+        return withPartitions(states);
     }
 
     /** Returns a group without members, at the given checkpoints. */
@@ -161,9 +163,9 @@ public record ConsumerGroup(
         List<UUID> largestFirst = new ArrayList<>(counts.keySet());
         largestFirst.sort(Comparator.comparing(counts::get, Comparator.reverseOrder()));
         int divided = partitions.size() - degraded.size();
-        int share = divided / members.size();
+        int quotient = divided / members.size();
         int remainder = divided % members.size();
-        int fair = share + (largestFirst.indexOf(member) < remainder ? 1 : 0);
+        int fair = quotient + (largestFirst.indexOf(member) < remainder ? 1 : 0);
         return Math.max(0, count - fair);
     }
 
@@ -201,16 +203,16 @@ public record ConsumerGroup(
                 members.stream()
                         .map(each -> each.id().equals(predecessor) ? member : each)
                         .toList();
-        List<PartitionState> shares = new ArrayList<>(partitions);
-        shares.replaceAll(share ->
-                predecessor.equals(share.owner())
+        List<PartitionState> states = new ArrayList<>(partitions);
+        states.replaceAll(partition ->
+                predecessor.equals(partition.owner())
                         ? new PartitionState(
-                                share.next(),
+                                partition.next(),
                                 member.id(),
-                                share.failures().withoutCaughtUp(share.next()))
-                        : share);
+                                partition.failures().withoutCaughtUp(partition.next()))
+                        : partition);
         return new ConsumerGroup(
-                wanted, generation, newMembers, shares, lastTimeout, maxDeliveries);
+                wanted, generation, newMembers, states, lastTimeout, maxDeliveries);
     }
 
     /** Replaces the state of the member with the same id. */
@@ -261,30 +263,31 @@ public record ConsumerGroup(
 
     /** Applies a late acknowledgement, whoever owns the partition. Never shortens a later retry. */
     public ConsumerGroup moved(Receipt receipt) {
-        PartitionState share = partitions.get(receipt.partitionId());
-        return receipt.skipsOnly(share.failed())
-                ? with(receipt.partitionId(), share.movedTo(receipt.next()))
+        PartitionState partition = partitions.get(receipt.partitionId());
+        return receipt.skipsOnly(partition.failed())
+                ? with(receipt.partitionId(), partition.movedTo(receipt.next()))
                 : this;
     }
 
     /** Moves the cursors of failed streams. Call before moving the checkpoints. */
     public ConsumerGroup advanced(List<StreamProgress> reports) {
-        List<PartitionState> shares = new ArrayList<>(partitions);
+        List<PartitionState> states = new ArrayList<>(partitions);
         for (StreamProgress report : reports) {
-            PartitionState share = shares.get(report.partitionId());
-            shares.set(
+            PartitionState partition = states.get(report.partitionId());
+            states.set(
                     report.partitionId(),
-                    share.with(share.failed().advanced(report, share.next())));
+                    partition.with(partition.failed().advanced(report, partition.next())));
         }
-        return reports.isEmpty() ? this : withPartitions(shares);
+        return reports.isEmpty() ? this : withPartitions(states);
     }
 
     /** Takes over the retries that an older node has left to a member on this node. */
     public ConsumerGroup adoptedBy(UUID member) {
-        return withEach(share ->
-                member.equals(share.owner()) && !share.failed().in(State.REREADING).isEmpty()
-                        ? share.changing(State.REREADING, FailedStream::retried).restarted()
-                        : share);
+        return withEach(partition ->
+                member.equals(partition.owner())
+                                && !partition.failed().in(State.REREADING).isEmpty()
+                        ? partition.changing(State.REREADING, FailedStream::retried).restarted()
+                        : partition);
     }
 
     /** Removes all members, and starts a new generation at the same checkpoints. */
@@ -307,24 +310,25 @@ public record ConsumerGroup(
 
     /** Forgets all progress and failures from the given sequences on, by partition id. */
     public ConsumerGroup cutAt(Map<Integer, Long> ends) {
-        List<PartitionState> shares = new ArrayList<>(partitions);
+        List<PartitionState> states = new ArrayList<>(partitions);
         ends.forEach((id, end) -> {
-            PartitionState share = shares.get(id);
+            PartitionState partition = states.get(id);
             FailedStreams left =
-                    share.failed()
+                    partition
+                            .failed()
                             .changing(
-                                    share.failed().all(),
+                                    partition.failed().all(),
                                     stream -> stream.sequence() < end ? stream : null);
-            if (share.next() > end || !left.isSameAs(share.failed())) {
-                shares.set(
+            if (partition.next() > end || !left.isSameAs(partition.failed())) {
+                states.set(
                         id,
                         new PartitionState(
-                                Math.min(share.next(), end),
-                                share.owner(),
-                                PartitionFailures.of(share.failures().epoch(), left)));
+                                Math.min(partition.next(), end),
+                                partition.owner(),
+                                PartitionFailures.of(partition.failures().epoch(), left)));
             }
         });
-        return withPartitions(shares);
+        return withPartitions(states);
     }
 
     /** Resets all checkpoints, unparks all streams, and starts a new group generation. */
@@ -337,17 +341,32 @@ public record ConsumerGroup(
     }
 
     public int failedCount() {
-        return partitions.stream().mapToInt(share -> share.failed().size()).sum();
+        return partitions.stream().mapToInt(partition -> partition.failed().size()).sum();
     }
 
     public int count(State state) {
-        return partitions.stream().mapToInt(share -> share.failed().in(state).size()).sum();
+        return partitions.stream().mapToInt(partition -> partition.failed().in(state).size()).sum();
+    }
+
+    /**
+     * Returns true if so many streams are delayed that rejections must not park them. Includes the
+     * streams whose delay an operator has just ended.
+     */
+    public boolean isInOutage() {
+        long requested =
+                partitions.stream()
+                        .flatMap(partition -> partition.failed().in(State.RETRYING).stream())
+                        .filter(stream -> stream.attempts().deliveries() > 0)
+                        .limit(OUTAGE_STREAMS)
+                        .count();
+        return count(State.DELAYED) + requested >= OUTAGE_STREAMS;
     }
 
     /** Returns the parking state of the member's partitions in which an event has failed. */
     public Stream<PartitionFailures> blamedOf(UUID member) {
         return partitions.stream()
-                .filter(share -> member.equals(share.owner()) && share.failures().deliveries() > 0)
+                .filter(partition ->
+                        member.equals(partition.owner()) && partition.failures().deliveries() > 0)
                 .map(PartitionState::failures);
     }
 
@@ -368,9 +387,10 @@ public record ConsumerGroup(
         Unacknowledged.Event only = events.only();
         events.ends()
                 .forEach((id, end) -> {
-                    PartitionState share = changed.get(id);
-                    if (member.equals(share.owner()) && end > share.next()) {
-                        PartitionState suspected = share.with(share.failures().suspecting(end));
+                    PartitionState partition = changed.get(id);
+                    if (member.equals(partition.owner()) && end > partition.next()) {
+                        PartitionState suspected =
+                                partition.with(partition.failures().suspecting(end));
                         changed.set(
                                 id,
                                 only == null
@@ -382,30 +402,36 @@ public record ConsumerGroup(
     }
 
     private PartitionState blaming(
-            PartitionState share, Unacknowledged.Event event, long nowMillis, long backoffMillis) {
-        PartitionFailures failures = share.failures();
-        if (share.failed().find(event.stream()) != null) {
-            return share; // parking it again would lose the events in between
+            PartitionState partition,
+            Unacknowledged.Event event,
+            long nowMillis,
+            long backoffMillis) {
+        PartitionFailures failures = partition.failures();
+        if (partition.failed().find(event.stream()) != null) {
+            return partition; // parking it again would lose the events in between
         }
 
         long delay =
                 RedeliveryBackoff.delayMillis(
                         backoffMillis, failures.deliveriesWith(event), maxDeliveries);
         return failures.deliveriesWith(event) >= maxDeliveries
-                ? share.with(failures.with(event, nowMillis)).movedTo(event.sequence() + 1)
-                : share.with(failures.blaming(event, nowMillis + delay));
+                ? partition.with(failures.parking(event, nowMillis)).movedTo(event.sequence() + 1)
+                : partition.with(failures.blaming(event, nowMillis + delay));
     }
 
     /** Marks a departing member's retry as a suspect, or if it was the sole event, as failed. */
     public ConsumerGroup suspecting(
             RetriedEvent event, boolean isSole, long nowMillis, long backoffMillis) {
-        PartitionState share = partitions.get(event.partitionId());
-        FailedStream stream = share.failed().find(event.progress());
+        PartitionState partition = partitions.get(event.partitionId());
+        FailedStream stream = partition.failed().find(event.progress());
         if (maxDeliveries == 0
                 || stream == null
                 || !stream.state().isDeliverable()
                 || stream.sequence() > event.sequence()) {
             return this;
+        }
+        if (stream.attempts().crashes() > 0 && stream.dueMillis() > nowMillis) {
+            return this; // a write with an unknown outcome has already counted this delivery
         }
         long delay =
                 RedeliveryBackoff.delayMillis(
@@ -413,9 +439,9 @@ public record ConsumerGroup(
         FailedStream next =
                 isSole
                         ? stream.advancedTo(event.sequence(), event.version())
-                                .crashed(maxDeliveries, nowMillis + delay)
+                                .crashed(maxDeliveries, isInOutage(), nowMillis + delay)
                         : stream.suspecting(event.sequence());
-        return with(event.partitionId(), share.with(share.failed().with(next)));
+        return with(event.partitionId(), partition.with(partition.failed().with(next)));
     }
 
     /** Voids a member's redeliveries of some events, which can then neither succeed nor fail. */
@@ -439,11 +465,11 @@ public record ConsumerGroup(
     public Map<Integer, List<FailedStream>> waiting(
             @Nullable String streamId, Predicate<FailedStream> isChosen) {
         Map<Integer, List<FailedStream>> found = new HashMap<>();
-        for (PartitionState share : partitions) {
+        for (PartitionState partition : partitions) {
             Stream<FailedStream> named =
                     streamId == null
-                            ? share.failed().all().stream()
-                            : Stream.ofNullable(share.failed().find(streamId));
+                            ? partition.failed().all().stream()
+                            : Stream.ofNullable(partition.failed().find(streamId));
             found.put(
                     found.size(),
                     named.filter(stream -> stream.state().isWaiting() && isChosen.test(stream))
@@ -455,9 +481,9 @@ public record ConsumerGroup(
     /** Changes the chosen streams that still wait at the same event. */
     public ConsumerGroup resuming(
             Map<Integer, List<FailedStream>> chosen, UnaryOperator<FailedStream> change) {
-        List<PartitionState> shares = new ArrayList<>(partitions);
+        List<PartitionState> states = new ArrayList<>(partitions);
         chosen.forEach((id, streams) -> {
-            FailedStreams failed = shares.get(id).failed();
+            FailedStreams failed = states.get(id).failed();
             for (FailedStream stream : streams) {
                 FailedStream known = failed.find(stream.id());
                 if (known != null
@@ -466,9 +492,9 @@ public record ConsumerGroup(
                     failed = failed.with(change.apply(known));
                 }
             }
-            shares.set(id, shares.get(id).with(failed));
+            states.set(id, states.get(id).with(failed));
         });
-        return withPartitions(shares);
+        return withPartitions(states);
     }
 
     /** Assigns each unowned partition to the least loaded member that can read it. */

@@ -79,9 +79,9 @@ public record FailedStream(
     }
 
     /**
-     * The failed deliveries of the event at the cursor.
+     * The unsuccessful deliveries of the event at the cursor, excluding releases.
      *
-     * @param rejections the failed deliveries up to the last rejection
+     * @param rejections the deliveries up to the last rejection, however they ended
      * @param uncounted those of the {@code rejections} that the delivery limit ignores
      * @param crashes the later deliveries, each of which was a member's only unacknowledged event
      * @param suspectsEnd events before this sequence are delivered alone
@@ -186,12 +186,16 @@ public record FailedStream(
         return to(state, dueMillis, attemptsWith(attempts.crashes, suspect));
     }
 
-    /** Records that a member has ended with only the event at the cursor. */
-    public FailedStream crashed(int maxDeliveries, long retryMillis) {
+    /**
+     * Records that a member has ended with only the event at the cursor. In an outage, the event's
+     * rejections do not count. A released event pauses its member, like a new event.
+     */
+    public FailedStream crashed(int maxDeliveries, boolean isOutage, long retryMillis) {
         Attempts more = attemptsWith(attempts.crashes + 1, sequence);
-        return more.crashes >= maxDeliveries
-                ? to(State.PARKED, /* due= */ 0, more)
-                : to(State.DELAYED, retryMillis, more);
+        if ((isOutage ? more.crashes : more.failures()) >= maxDeliveries) {
+            return to(State.PARKED, /* due= */ 0, more);
+        }
+        return to(state == State.RELEASED ? state : State.DELAYED, retryMillis, more);
     }
 
     /** Voids the acknowledgements of the events that are in flight. */

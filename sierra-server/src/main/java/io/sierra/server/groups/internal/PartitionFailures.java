@@ -90,7 +90,7 @@ public record PartitionFailures(
     }
 
     /** Parks the blamed event and the rest of its stream. */
-    public PartitionFailures with(Event event, long nowMillis) {
+    public PartitionFailures parking(Event event, long nowMillis) {
         var attempts = Attempts.withoutRejection(deliveriesWith(event), event.sequence() + 1);
         var parked =
                 new FailedStream(

@@ -11,16 +11,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * The assignment and checkpoint of one partition.
  *
- * @param next all events before this sequence are acknowledged, except those of parked streams
+ * @param next all events before this sequence are acknowledged, except those of failed or released
+ *     streams
  * @param owner the member that reads the partition; null if unassigned
  */
 public record PartitionState(long next, @Nullable UUID owner, PartitionFailures failures) {
-    /** Creates the state of a partition without parked streams. */
+    /** Creates the state of a partition without failed or released streams. */
     public PartitionState(long next, @Nullable UUID owner) {
         this(next, owner, PartitionFailures.NONE);
     }
 
-    /** Returns the first sequence that may be unacknowledged, counting parked streams. */
+    /**
+     * Returns the first sequence that may be unacknowledged, counting failed or released streams.
+     */
     public long firstOpen() {
         return failures.firstOpen(next);
     }
@@ -37,7 +40,10 @@ public record PartitionState(long next, @Nullable UUID owner, PartitionFailures 
 
     public FailedStream.Attempts attemptsOf(Unacknowledged.Event event) {
         FailedStream stream = failed().find(event.stream());
-        return stream != null && stream.sequence() == event.sequence()
+        if (stream == null) {
+            return failures.attemptsOf(event);
+        }
+        return stream.sequence() == event.sequence()
                 ? stream.attempts()
                 : FailedStream.Attempts.NONE;
     }
@@ -55,8 +61,11 @@ public record PartitionState(long next, @Nullable UUID owner, PartitionFailures 
 
     /** Fences the previous owner, which may have passed a stream that the next owner resumes. */
     PartitionState ownedBy(@Nullable UUID newOwner) {
-        PartitionState share = new PartitionState(next, newOwner, failures.withoutCaughtUp(next));
-        return failed().isEmpty() || Objects.equals(owner, newOwner) ? share : share.restarted();
+        PartitionState partition =
+                new PartitionState(next, newOwner, failures.withoutCaughtUp(next));
+        return failed().isEmpty() || Objects.equals(owner, newOwner)
+                ? partition
+                : partition.restarted();
     }
 
     /** Starts a parking epoch, which makes the owner read the partition from its checkpoint. */
@@ -64,8 +73,8 @@ public record PartitionState(long next, @Nullable UUID owner, PartitionFailures 
         return with(failures.suspecting(/* end= */ 0));
     }
 
-    PartitionState with(PartitionFailures newAside) {
-        return new PartitionState(next, owner, newAside);
+    PartitionState with(PartitionFailures newFailures) {
+        return new PartitionState(next, owner, newFailures);
     }
 
     PartitionState movedTo(long acknowledged) {

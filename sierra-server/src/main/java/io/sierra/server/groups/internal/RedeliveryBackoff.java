@@ -1,6 +1,8 @@
 package io.sierra.server.groups.internal;
 
+import java.util.SortedSet;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Delays the next delivery of an event that has failed. Unless a rejection has parked the event's
@@ -45,7 +47,20 @@ public final class RedeliveryBackoff {
     public static boolean pauses(
             UUID member, ConsumerGroup group, long firstMillis, long nowMillis) {
         return group.blamedOf(member)
-                .anyMatch(failures -> pauses(failures, group, firstMillis, nowMillis));
+                        .anyMatch(failures -> pauses(failures, group, firstMillis, nowMillis))
+                || group.partitions().stream()
+                        .filter(partition -> member.equals(partition.owner()))
+                        .anyMatch(partition ->
+                                pausingStream(partition, firstMillis, nowMillis) != null);
+    }
+
+    /** Returns the released stream whose failed delivery pauses a partition's owner, or null. */
+    public static @Nullable FailedStream pausingStream(
+            PartitionState partition, long firstMillis, long nowMillis) {
+        SortedSet<FailedStream> released = partition.failed().in(FailedStream.State.RELEASED);
+        return !released.isEmpty() && isPending(released.last().dueMillis(), firstMillis, nowMillis)
+                ? released.last()
+                : null;
     }
 
     /**
@@ -54,10 +69,14 @@ public final class RedeliveryBackoff {
      */
     public static boolean pauses(
             PartitionFailures failures, ConsumerGroup group, long firstMillis, long nowMillis) {
-        long left = failures.retryMillis() - nowMillis;
+
         return failures.deliveries() > 0
                 && (group.maxDeliveries() > 0 || failures.blamesRejection())
-                && left > 0
-                && left <= 2 * longestMillis(firstMillis);
+                && isPending(failures.retryMillis(), firstMillis, nowMillis);
+    }
+
+    private static boolean isPending(long retryMillis, long firstMillis, long nowMillis) {
+        long left = retryMillis - nowMillis;
+        return left > 0 && left <= 2 * longestMillis(firstMillis);
     }
 }

@@ -154,6 +154,44 @@ final class GroupReleaseTest {
     }
 
     @Test
+    void failureOfAReleasedEvent_pausesTheMember() throws IOException {
+        client.run("EGROUP", "g", "MAXDELIVERIES", 5, "BACKOFF", 3_600_000);
+        append("x0", "y0");
+        a.poll(client, releaseFrom(a.poll(client), 0, "COUNT", 1));
+        a.token = "";
+
+        assertThat(a.poll(client).events()).isEmpty();
+        assertThat(group(client).get("pauses").elements().getFirst().get("stream_id").text())
+                .isEqualTo("x");
+    }
+
+    @Test
+    void releasedEvents_precedeRetriesAfterAFailure() throws IOException {
+        append("x0", "y0");
+        Page page = a.poll(client);
+        Object[] failure = reject(page.events().getFirst(), "down", "DELAY", 0);
+
+        assertThat(a.poll(client, releaseFrom(page, 1, failure)).names())
+                .containsExactly("y0", "x0");
+    }
+
+    @Test
+    void subscriberThatReleasesAndStops_countsNothing() throws Exception {
+        client.run("EGROUP", "g", "MAXDELIVERIES", 2, "BACKOFF", 3_600_000);
+        append("x0");
+        try (FeedClient member = new FeedClient(server.connect())) {
+            String id = member.run("EPSUB", "*", "FROM", 0, "WITH", "GROUP", "g").text();
+            pushed(member, 1);
+            client.run("EACK", id, 0, "REJECT", "", "RELEASE");
+            pushed(member, 1);
+        }
+        GroupConsumer.awaitMembers(client);
+
+        assertNoFailure();
+        assertThat(a.poll(client).names()).containsExactly("x0");
+    }
+
+    @Test
     void stoppingTheServer_countsNothing() throws IOException {
         client.run("EGROUP", "g", "MAXDELIVERIES", 2, "BACKOFF", 3_600_000);
         append("x0");
