@@ -1,69 +1,119 @@
-"""Seat reservations: a rule across entities, a payment deadline, a SQLite read model and a worker."""
+"""An account service with idempotent requests, ETags, a read model and a worker.
 
+    pip install fastapi uvicorn
+    STORE_URL=redis://127.0.0.1:9090 PORT=8000 python example.py
+    curl -i 127.0.0.1:8000/accounts/ada/deposits -H 'Idempotency-Key: 1' --json '{"amount": 100}'
+
+For a cluster, separate the URLs of the nodes with commas.
+"""
+
+import asyncio
 import os
-import sqlite3
-import threading
-from datetime import timedelta
+import signal
+from collections import Counter
+from typing import Annotated, Literal
 
-from redis import Redis
-from sierradb import Event, Filter, NewEvent, Store, Transaction
+import uvicorn
+from fastapi import FastAPI, Header, HTTPException, Path, Request
+from fastapi.responses import JSONResponse
+from pydantic import BaseModel, Field
+from sierradb import AsyncStore, AsyncTransaction, Event, Filter, KeyReusedError, NewEvent, SierraError
 
-url = os.environ.get("STORE_URL", "redis://127.0.0.1:9090")
-store = Store(Redis.from_url(url, socket_timeout=15))
+ACCOUNTS = Filter(prefixes=["account:"])
+SIGNS = {"Deposited": 1, "Withdrawn": -1}
 
+# Braces would change the tag of a stream.
+AccountId = Annotated[str, Path(pattern="^[^{}]+$", max_length=24)]
+RequestKey = Annotated[str, Header(pattern="^[^{}]+$", max_length=64)]
 
-def holder(tx: Transaction, seat: str) -> str | None:
-    events = tx.read(seat)
-    return events[-1].data if events and events[-1].name != "SeatExpired" else None
-
-
-def reserve(tx: Transaction, seat: str, customer: str, due: timedelta) -> str:
-    if holder(tx, seat):
-        return "seat taken"
-    if any(holder(tx, chosen.data) == customer for chosen in tx.read(customer)):
-        return "one seat per customer"
-    tx.append(customer, NewEvent("SeatChosen", seat))
-    tx.append(seat, NewEvent("SeatReserved", customer))
-    tx.set_deadline(seat, due, NewEvent("SeatExpired", customer))
-    return "reserved"
+store = AsyncStore.connect(*os.environ.get("STORE_URL", "redis://127.0.0.1:9090").split(","))
+app = FastAPI()
+balances: Counter[str] = Counter()
 
 
-def pay(tx: Transaction, seat: str, customer: str) -> str:
-    if holder(tx, seat) != customer:
-        return "no reservation"
-    tx.append(seat, NewEvent("SeatPaid", customer))  # cancels the deadline
-    return "paid"
+class Transfer(BaseModel):
+    amount: int = Field(gt=0, strict=True)
 
 
-def notify(event: Event) -> None:
-    print(event.data, "lost", event.stream)
-    stop.set()  # a service would keep working
+def stream_of(account: str) -> str:
+    return f"account:{{{account}}}"
 
 
-def project(db: sqlite3.Connection) -> None:
-    (token,) = db.execute("SELECT token FROM checkpoint").fetchone()
-    for page in store.follow(token, Filter(prefixes=["seat-"])):
-        with db:  # one transaction
-            for event in page.events:
-                db.execute("REPLACE INTO seats VALUES (?, ?)", (event.stream, event.name))
-            db.execute("UPDATE checkpoint SET token = ?", (page.token,))
-        if page.caught_up:
-            return
+def balance_of(events: list[Event]) -> int:
+    return sum(SIGNS[event.name] * event.data["amount"] for event in events if event.name in SIGNS)
 
 
-print(store.decide(reserve, "seat-1:{gala}", "ada:{gala}", timedelta(minutes=15)))
-print(store.decide(reserve, "seat-1:{gala}", "bob:{gala}", timedelta(minutes=15)))
-print(store.decide(reserve, "seat-2:{gala}", "ada:{gala}", timedelta(minutes=15)))
-print(store.decide(reserve, "seat-2:{gala}", "bob:{gala}", timedelta(milliseconds=100)))
-print(store.decide(pay, "seat-1:{gala}", "ada:{gala}"))
+def etag_of(events: list[Event]) -> str:
+    return f'"{events[-1].version if events else -1}"'
 
-stop = threading.Event()
-store.work("notices", "worker-1", notify, Filter(names=["SeatExpired"]), stop=stop)
 
-db = sqlite3.connect("seats.db")
-db.executescript("""
-    CREATE TABLE IF NOT EXISTS seats (seat TEXT PRIMARY KEY, state TEXT);
-    CREATE TABLE IF NOT EXISTS checkpoint AS SELECT '' AS token""")
-project(db)
-for row in db.execute("SELECT seat, state FROM seats ORDER BY seat"):
-    print(*row)
+async def book(tx: AsyncTransaction, stream: str, name: str, transfer: Transfer, if_match: str | None) -> int:
+    events = await tx.read(stream)
+    if if_match not in (None, etag_of(events)):
+        raise HTTPException(412, "the account has changed")
+    balance = balance_of(events) + SIGNS[name] * transfer.amount
+    if balance < 0:
+        raise HTTPException(409, "insufficient funds")
+    tx.append(stream, NewEvent(name, transfer))
+    return balance
+
+
+@app.post("/accounts/{account}/{kind}")
+async def post_transfer(
+    account: AccountId,
+    kind: Literal["deposits", "withdrawals"],
+    transfer: Transfer,
+    idempotency_key: RequestKey,
+    if_match: Annotated[str | None, Header()] = None,
+) -> JSONResponse:
+    stream = stream_of(account)
+    name = "Deposited" if kind == "deposits" else "Withdrawn"
+    outcome = await store.execute(
+        lambda tx: book(tx, stream, name, transfer, if_match),
+        key=f"request:{{{account}}}:{idempotency_key}",
+        fingerprint=f"{name} {transfer.amount}",
+    )
+    return JSONResponse({"balance": outcome.result}, headers={"ETag": f'"{outcome.versions[stream]}"'})
+
+
+@app.get("/accounts/{account}")
+async def get_account(account: AccountId) -> JSONResponse:
+    events = await store.read(stream_of(account))
+    return JSONResponse({"balance": balance_of(events)}, headers={"ETag": etag_of(events)})
+
+
+@app.get("/balances")
+async def get_balances() -> dict[str, int]:
+    return balances
+
+
+@app.exception_handler(SierraError)
+async def report_error(request: Request, error: SierraError) -> JSONResponse:
+    return JSONResponse({"detail": str(error)}, 422 if isinstance(error, KeyReusedError) else 503)
+
+
+async def project_balances() -> None:
+    async for page in store.follow(filter=ACCOUNTS, name="balances"):
+        for event in page.events:
+            account = event.stream.removeprefix("account:").strip("{}")
+            balances[account] += balance_of([event])
+
+
+async def notify(event: Event) -> None:
+    print("notified", event.stream, event.version, flush=True)
+
+
+async def serve() -> None:
+    server = uvicorn.Server(uvicorn.Config(app, port=int(os.environ.get("PORT", "8000")), access_log=False))
+    signal.signal(signal.SIGTERM, server.handle_exit)  # otherwise uvicorn ends the process before the worker has left
+    async with store:  # closing the store stops the read model and the worker
+        await server.serve()
+
+
+async def main() -> None:
+    worker = store.work("notifications", handler=notify, filter=ACCOUNTS, concurrency=16, timeout=60)
+    await asyncio.gather(serve(), project_balances(), worker)
+
+
+if __name__ == "__main__":
+    asyncio.run(main())

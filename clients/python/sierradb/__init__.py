@@ -1,12 +1,40 @@
-"""Decisions, feeds and workers for SierraDB, on a redis-py connection. Start with `Store`."""
+"""Decisions, feeds and workers for SierraDB. Start with `Store.connect` or `AsyncStore.connect`."""
 
-from ._errors import DivergedError, RetryTimeoutError, SierraError, TrimmedError, WrongVersionError
+from ._async_store import AsyncStore
+from ._decision import Outcome
+from ._errors import (
+    DiskFullError,
+    DivergedError,
+    KeyReusedError,
+    RetryTimeoutError,
+    SierraError,
+    TrimmedError,
+    WrongVersionError,
+)
 from ._events import Event, NewEvent
 from ._feed import Delay, Filter, Page, Park
 from ._store import Store
-from ._transaction import Transaction
+from ._transaction import AsyncTransaction, Transaction
+from ._worker import time_left
 
 __all__ = [
-    "Delay", "DivergedError", "Event", "Filter", "NewEvent", "Page", "Park", "RetryTimeoutError", "SierraError",
-    "Store", "Transaction", "TrimmedError", "WrongVersionError",
-]  # fmt: skip
+    "AsyncStore",
+    "AsyncTransaction",
+    "Delay",
+    "DiskFullError",
+    "DivergedError",
+    "Event",
+    "Filter",
+    "KeyReusedError",
+    "NewEvent",
+    "Outcome",
+    "Page",
+    "Park",
+    "RetryTimeoutError",
+    "SierraError",
+    "Store",
+    "Transaction",
+    "TrimmedError",
+    "WrongVersionError",
+    "time_left",
+]

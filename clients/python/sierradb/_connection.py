@@ -1,88 +1,145 @@
-import logging
-import random
-import re
-import threading
-import time
-from collections.abc import Sequence
-from datetime import timedelta
-from typing import Any
+"""Adapts the connections of redis-py, which has no public way to limit or abandon a single request."""
 
-from redis import Redis, exceptions
+import asyncio
+import socket
+import struct
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Coroutine, Iterable, Sequence
+from typing import Protocol, TypeVar, cast
 
-from ._errors import RetryTimeoutError, SierraError, WrongVersionError, error_of
+import redis
+import redis.asyncio
 
-log = logging.getLogger("sierradb")
+from ._deadline import Deadline
+from ._endpoint import Endpoint
+from ._protocol import Command, Reply
 
-_REPLY_SECONDS = 16
-_GRACE_SECONDS = 2  # lets a poll complete after `stop`, so that a worker can settle its page
-_TEMPORARY = {"CONNECTION", "UNKNOWN", "WRITEERR", "TRYAGAIN", "CLUSTERDOWN", "MAILBOXFULL", "ACTORSTOPPED"}
-_FULL_DISK = re.compile("DBOPFAILED .* appends resume when ")  # fails a write, but only pauses a worker
+T = TypeVar("T")
 
 
-def fields(reply: Any) -> dict[bytes, Any]:
-    """Reads a map, which RESP2 sends as a flat array."""
-    return reply if isinstance(reply, dict) else dict(zip(reply[::2], reply[1::2], strict=True))
+class Connection(ABC):
+    """A connection that carries one request at a time. After any exception, the caller must close the connection."""
+
+    idle_since = 0.0
+    needs_multi_probe = True
+
+    @abstractmethod
+    async def open(self, deadline: Deadline) -> None:
+        """Connects and logs in."""
+
+    @abstractmethod
+    async def exchange(self, commands: Sequence[Command], deadline: Deadline) -> list[Reply]:
+        """Pipelines commands. An error reply is returned as a `redis.ResponseError`."""
+
+    @abstractmethod
+    def is_alive(self) -> bool:
+        """Returns False if the server has closed this idle connection."""
+
+    @abstractmethod
+    async def close(self) -> None:
+        """Closes the connection at once, and discards unsent data."""
 
 
-def millis(duration: timedelta) -> int:
-    return max(0, -(-duration // timedelta(milliseconds=1)))
+def _discard_unsent_data_on_close(sock: socket.socket) -> None:
+    """Otherwise, the kernel would deliver an abandoned write when the network recovers."""
+    sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
 
 
-class Retries:
-    """Repeats requests with a random backoff, until a timeout or until `stop` is set."""
+class _RedisConnection(Protocol):
+    """The members of `redis.Connection` that the store uses, which redis-py leaves untyped."""
 
-    def __init__(self, redis: Redis, timeout: float, stop: threading.Event | None = None) -> None:
-        self._redis = redis
-        self._end = time.monotonic() + timeout
-        self._stop = stop or threading.Event()
-        self._backoff = 0.005
+    _sock: socket.socket
 
-    def _has_ended(self) -> bool:
-        return self._stop.is_set() or time.monotonic() >= self._end
+    def connect(self) -> None: ...
+    def disconnect(self) -> None: ...
+    def can_read(self) -> bool: ...
+    def pack_commands(self, commands: Iterable[Command]) -> list[bytes]: ...
+    def send_packed_command(self, command: list[bytes], check_health: bool) -> None: ...
+    def read_response(self, *, disconnect_on_error: bool) -> Reply: ...
 
-    def pause(self, cause: object, writes: bool = False) -> None:
-        self._backoff = min(2 * self._backoff, 0.5)
-        self._stop.wait(min(random.uniform(0, self._backoff), self._end - time.monotonic()))
-        if self._has_ended():
-            raise RetryTimeoutError(cause, writes)
 
-    def send(self, *commands: Sequence[Any]) -> list[Any]:
-        """Pipelines commands on one connection. Returns their undecoded replies, or raises the first error."""
-        if self._has_ended():
-            raise RetryTimeoutError("no time is left", False)
-        writes, has_failed = commands[0][0] == "MULTI" and len(commands) > 2, False
-        while True:
+class BlockingConnection(Connection):
+    def __init__(self, endpoint: Endpoint, timeout: float) -> None:
+        self._redis = cast(_RedisConnection, endpoint.create(timeout, socket_timeout=timeout))
+
+    async def open(self, deadline: Deadline) -> None:
+        self._redis.connect()
+        _discard_unsent_data_on_close(self._redis._sock)
+
+    async def exchange(self, commands: Sequence[Command], deadline: Deadline) -> list[Reply]:
+        request = b"".join(self._redis.pack_commands(commands))
+        sock = self._redis._sock
+        sock.settimeout(deadline.timeout())
+        self._redis.send_packed_command([request], check_health=False)
+
+        sock.settimeout(deadline.next_check())
+        replies: list[Reply] = []
+        while len(replies) < len(commands):
             try:
-                return self._send_once(commands)
-            except SierraError as error:
-                if error.code not in _TEMPORARY and (writes or not _FULL_DISK.match(str(error))):
-                    # After a write with an unknown outcome, only a conflict proves that nothing was stored.
-                    if writes and has_failed and not isinstance(error, WrongVersionError):
-                        raise RetryTimeoutError(error, True) from error
-                    raise
-                if not has_failed and not self._has_ended():
-                    log.warning("retrying after %s", error)
-                has_failed = True
-                self.pause(error, writes)
-
-    def _send_once(self, commands: Sequence[Sequence[Any]]) -> list[Any]:
-        replies: list[Any] = [exceptions.TimeoutError("no reply")]
-
-        def exchange(pipeline: Any) -> None:
-            try:
-                for command in commands:
-                    pipeline.execute_command(*command, NEVER_DECODE=True)
-                replies[:] = pipeline.execute(raise_on_error=False)
-            except Exception as error:
-                replies[:] = [error]
-
-        thread = threading.Thread(target=exchange, args=[self._redis.pipeline(transaction=False)], daemon=True)
-        thread.start()  # redis-py cannot limit the time of one request
-        for _ in range(_REPLY_SECONDS // _GRACE_SECONDS):
-            thread.join(min(_GRACE_SECONDS, self._end - time.monotonic()))
-            if self._has_ended() or not thread.is_alive():
-                break
-        for reply in replies:
-            if isinstance(reply, Exception):
-                raise error_of(reply) if isinstance(reply, exceptions.RedisError) else reply
+                replies.append(self._redis.read_response(disconnect_on_error=False))
+            except redis.ResponseError as error:
+                replies.append(error.with_traceback(None))
+            except redis.TimeoutError:
+                sock.settimeout(deadline.next_check())  # the parser keeps a partial reply
         return replies
+
+    def is_alive(self) -> bool:
+        try:
+            return not self._redis.can_read()
+        except (redis.RedisError, OSError):
+            return False
+
+    async def close(self) -> None:
+        self._redis.disconnect()
+
+
+class AsyncConnection(Connection):
+    def __init__(self, endpoint: Endpoint, timeout: float) -> None:
+        self._redis = cast(redis.asyncio.Connection, endpoint.create(timeout, socket_timeout=None))
+
+    async def open(self, deadline: Deadline) -> None:
+        connect: Callable[[], Coroutine[object, None, None]] = self._redis.connect
+        await self._limit(connect(), deadline)
+        if not self._redis._writer or not self.is_alive():
+            raise ConnectionError("the server has closed the connection")
+        _discard_unsent_data_on_close(self._redis._writer.get_extra_info("socket"))
+
+    async def exchange(self, commands: Sequence[Command], deadline: Deadline) -> list[Reply]:
+        return await self._limit(self._exchange(commands), deadline)
+
+    async def _exchange(self, commands: Sequence[Command]) -> list[Reply]:
+        if not self.is_alive():
+            raise ConnectionError("the server has closed the connection")
+        await self._redis.send_packed_command(b"".join(self._redis.pack_commands(commands)), check_health=False)
+        replies: list[Reply] = []
+        for _ in commands:
+            try:
+                replies.append(await self._redis.read_response(disconnect_on_error=False))
+            except redis.ResponseError as error:
+                replies.append(error.with_traceback(None))
+        return replies
+
+    async def _limit(self, operation: Coroutine[object, None, T], deadline: Deadline) -> T:
+        task = asyncio.create_task(operation)
+        try:
+            while not task.done():
+                await asyncio.wait([task], timeout=deadline.next_check())
+        except BaseException:
+            task.cancel()
+            task.add_done_callback(_ignore_outcome)
+            raise
+        return task.result()
+
+    def is_alive(self) -> bool:
+        reader, writer = self._redis._reader, self._redis._writer
+        return reader is not None and writer is not None and not reader.at_eof() and not writer.is_closing()
+
+    async def close(self) -> None:
+        if self._redis._writer:
+            self._redis._writer.transport.abort()
+        await self._redis.disconnect(nowait=True)
+
+
+def _ignore_outcome(task: asyncio.Task[T]) -> None:
+    if not task.cancelled():
+        task.exception()

@@ -1,19 +1,17 @@
+"""The client's exceptions, and the classification of error replies."""
+
 import re
 
-# redis-py replaces these codes with exception classes.
-_CODES = {
-    "AuthenticationError": "NOAUTH", "ConnectionError": "CONNECTION", "TimeoutError": "CONNECTION",
-    "ExecAbortError": "EXECABORT", "TryAgainError": "TRYAGAIN", "ClusterDownError": "CLUSTERDOWN",
-    "NoPermissionError": "NOPERM", "OutOfMemoryError": "OOM",
-}  # fmt: skip
+from redis import exceptions
 
 
 class SierraError(Exception):
-    """An error of the store. `code` is the first word of the message, such as NOPERM."""
+    """An error of the store."""
 
     @property
     def code(self) -> str:
-        return str(self).split(" ", 1)[0]
+        """The first word of the message, such as NOPERM."""
+        return str(self).partition(" ")[0]
 
 
 class WrongVersionError(SierraError):
@@ -31,7 +29,15 @@ class DivergedError(SierraError):
 
 
 class TrimmedError(SierraError):
-    """A decision has read a stream that lacks some of its events."""
+    """A decision has read a range of a stream that lacks some of its events."""
+
+
+class DiskFullError(SierraError):
+    """Nothing was stored, because the server's disk is full or cannot be written."""
+
+
+class KeyReusedError(SierraError):
+    """The request key belongs to a request with another fingerprint."""
 
 
 class RetryTimeoutError(SierraError):
@@ -40,11 +46,74 @@ class RetryTimeoutError(SierraError):
     def __init__(self, cause: object, outcome_unknown: bool = True) -> None:
         super().__init__(f"TIMEOUT {'the outcome is unknown' if outcome_unknown else 'nothing was stored'}: {cause}")
         self.outcome_unknown = outcome_unknown
+        self._cause = str(cause)
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return type(self), (self._cause, self.outcome_unknown)
 
 
-def error_of(error: Exception) -> SierraError:
-    codes = (_CODES[kind.__name__] + " " for kind in type(error).__mro__ if kind.__name__ in _CODES)
-    reply = next(codes, "" if str(error).split(" ")[0].isupper() else "ERR ") + str(error)
-    reply = re.sub(r"^EXECABORT (?=[A-Z]+ )", "", reply).replace("NOAUTH invalid", "WRONGPASS invalid")
-    kinds: dict[str, type[SierraError]] = {"WRONGVER": WrongVersionError, "DIVERGED": DivergedError}
-    return kinds.get(reply.split(" ")[0], SierraError)(reply)
+_TOO_MANY_CLIENTS = "max number of clients reached"
+_NOTHING_DONE = {"ACTORSTOPPED", "CLUSTERDOWN", "INSUFFICIENTREPLICAS", "MAILBOXFULL", "TRYAGAIN"}
+_OUTCOME_UNKNOWN = {"CONNECTION", "QUORUMFAILED", "TIMEOUT", "UNKNOWN", "WRITEERR"}
+
+# redis-py replaces these codes with exception classes. Subclasses come first.
+_CODES: dict[type[Exception], str] = {
+    exceptions.AuthenticationError: "NOAUTH",
+    exceptions.ClusterDownError: "CLUSTERDOWN",
+    exceptions.ExecAbortError: "EXECABORT",
+    exceptions.NoPermissionError: "NOPERM",
+    exceptions.OutOfMemoryError: "OOM",
+    exceptions.TryAgainError: "TRYAGAIN",
+    exceptions.ConnectionError: "CONNECTION",
+    exceptions.InvalidResponse: "CONNECTION",
+    exceptions.TimeoutError: "CONNECTION",
+    OSError: "CONNECTION",
+}
+
+
+def translate(error: Exception) -> SierraError:
+    """Converts an exception of redis-py or of a socket."""
+    reply = re.sub(r"^EXECABORT (?=[A-Z]+ )", "", _original_reply(error))
+    match reply.partition(" ")[0]:
+        case "WRONGVER":
+            return WrongVersionError(reply)
+        case "DIVERGED":
+            return DivergedError(reply)
+        case "DBOPFAILED" if "appends resume when" in reply:
+            return DiskFullError(reply)
+        case _:
+            return SierraError(reply)
+
+
+def _original_reply(error: Exception) -> str:
+    message = str(error)
+    if message == _TOO_MANY_CLIENTS:
+        return f"ERR {message}"
+    if isinstance(error, exceptions.AuthenticationError) and message.startswith("invalid"):
+        return f"WRONGPASS {message}"
+    for kind, code in _CODES.items():
+        if isinstance(error, kind):
+            return f"{code} {message}"
+    has_code = message.partition(" ")[0].isupper()
+    return message if has_code else f"ERR {message}"
+
+
+def is_outcome_unknown(error: SierraError) -> bool:
+    """Returns whether a write that has failed with this error may be stored."""
+    return error.code in _OUTCOME_UNKNOWN
+
+
+def is_retryable(error: SierraError, *, is_write: bool) -> bool:
+    """Returns whether to repeat a request unchanged."""
+    if isinstance(error, DiskFullError):
+        return not is_write
+    if is_unsupported(error, "RELEASE"):
+        return False
+    return error.code in _NOTHING_DONE or is_outcome_unknown(error) or str(error) == f"ERR {_TOO_MANY_CLIENTS}"
+
+
+def is_unsupported(error: SierraError, option: str) -> bool:
+    """Returns whether the server has refused an option that needs a later release on some node."""
+    if error.code == "INVALIDARG":
+        return option in str(error)
+    return str(error).startswith(f"TRYAGAIN {option} ")

@@ -1,26 +1,84 @@
-import json
-from dataclasses import asdict, dataclass
-from datetime import datetime, timedelta, timezone
-from functools import cached_property
-from typing import Any
-from uuid import UUID, uuid4
+"""Events, and their decoding from the rows of a reply."""
 
-_NAMES = "event_id stream_id stream_version event_name payload metadata timestamp partition_id partition_sequence"
-FIELDS = ("FIELDS", len(_NAMES.split()), *_NAMES.split())
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from datetime import datetime, timedelta, timezone
+from typing import TYPE_CHECKING, Generic, TypeAlias, TypeVar
+from uuid import UUID
+
+from ._json import Json, parse
+
+T = TypeVar("T")
+
+EPOCH = datetime.fromtimestamp(0, timezone.utc)
+ROW_FIELDS = (
+    b"event_id",
+    b"timestamp",
+    b"stream_version",
+    b"event_name",
+    b"payload",
+    b"metadata",
+    b"partition_id",
+    b"partition_sequence",
+)
+Row: TypeAlias = tuple[bytes, int, int, bytes, bytes | None, bytes | None, int, int]
 
 
 @dataclass(frozen=True)
 class NewEvent:
-    """An event to store. `data` and `metadata` are stored as JSON, unless they are bytes or None."""
+    """An event to store. `data` and `metadata` are stored as JSON, unless they are bytes or None.
+
+    Dataclasses and pydantic models become objects. A `datetime`, `Decimal` or `UUID` becomes a string.
+    """
 
     name: str
-    data: Any = None
-    metadata: Any = None
+    data: Json = None
+    metadata: Json = None
     id: UUID | None = None
 
 
+class _lazy(Generic[T]):
+    """Like `functools.cached_property`, which before Python 3.12 takes one lock for all instances."""
+
+    def __init__(self, compute: Callable[["Event"], T]) -> None:
+        self._compute = compute
+        self._name = compute.__name__
+        self.__doc__ = compute.__doc__
+
+    def __get__(self, event: "Event | None", owner: type | None = None) -> T:
+        if event is None:
+            return self  # type: ignore[return-value]
+        value = _attributes(event)[self._name] = self._compute(event)
+        return value
+
+
+class _RowBacked:
+    """Keeps the row of a decoded event, from which the costly fields `id` and `time` are converted on demand."""
+
+    __slots__ = ("__dict__", "_row")
+    _row: Row
+
+    if not TYPE_CHECKING:  # type checkers would accept any attribute
+
+        def __getattr__(self, name):
+            if name == "id":
+                value = UUID(self._row[0].decode())
+            elif name == "time":
+                value = EPOCH + timedelta(milliseconds=self._row[1])
+            else:
+                return object.__getattribute__(self, name)
+            _attributes(self)[name] = value
+            return value
+
+
+# These accessors bypass the frozen dataclass, whose constructor would dominate the cost of a read.
+_attributes: Callable[[_RowBacked], dict[str, object]] = vars(_RowBacked)["__dict__"].__get__
+_set_attributes: Callable[[_RowBacked, dict[str, object]], None] = vars(_RowBacked)["__dict__"].__set__
+_set_row: Callable[[_RowBacked, Row], None] = vars(_RowBacked)["_row"].__set__
+
+
 @dataclass(frozen=True)
-class Event:
+class Event(_RowBacked):
     """A stored event. An erased event has the name `$erased` and no contents."""
 
     id: UUID
@@ -33,32 +91,52 @@ class Event:
     partition: int
     sequence: int
 
-    @cached_property
-    def data(self) -> Any:
+    @_lazy
+    def data(self) -> Json:
         """The payload, parsed as JSON, or None if the payload is empty."""
-        return json.loads(self.payload) if self.payload else None
+        return parse(self.payload)
+
+    @_lazy
+    def meta(self) -> Json:
+        """The metadata, parsed as JSON, or None if the metadata is empty."""
+        return parse(self.metadata)
+
+    @property
+    def __dict__(self) -> dict[str, object]:  # type: ignore[override]
+        """Includes the lazy fields, for `vars` and for serializers."""
+        attributes = _attributes(self)
+        if hasattr(self, "_row"):
+            attributes.update(id=self.id, time=self.time)
+        return attributes
+
+    def __getstate__(self) -> dict[str, object]:
+        return vars(self)
 
 
-def encode(event: NewEvent) -> list[Any]:
-    """Returns the arguments of an event, with an id that makes its retries idempotent."""
-    contents = ["PAYLOAD", _bytes_of(event.data), "METADATA", _bytes_of(event.metadata)]
-    return [event.name, *contents, "EVENT_ID", str(event.id or uuid4())]
+def decode(stream: str, row: Row) -> Event:
+    _, _, version, name, payload, metadata, partition, sequence = row
+    event = object.__new__(Event)
+    _set_row(event, row)
+    _set_attributes(
+        event,
+        {
+            "stream": stream,
+            "version": version,
+            "name": name.decode(),
+            "payload": payload or b"",
+            "metadata": metadata or b"",
+            "partition": partition,
+            "sequence": sequence,
+        },
+    )
+    return event
 
 
-def _bytes_of(value: Any) -> bytes:
-    if value is None or isinstance(value, bytes | bytearray):
-        return bytes(value or b"")
-    return json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_fields_of).encode()
-
-
-def _fields_of(value: Any) -> dict[str, Any]:
-    if not hasattr(value, "__dataclass_fields__"):
-        raise TypeError(f"cannot store a {type(value).__name__} as JSON: convert the value, or pass bytes")
-    return asdict(value)
-
-
-def decode(row: list[Any]) -> Event:
-    event_id, stream, version, name, payload, metadata, millis, partition, sequence = row
-    time = datetime.fromtimestamp(0, timezone.utc) + timedelta(milliseconds=millis)
-    contents = name.decode(), payload or b"", metadata or b""
-    return Event(UUID(event_id.decode()), stream.decode(), version, *contents, time, partition, sequence)
+def reparse(events: Iterable[Event]) -> None:
+    """Replaces the parsed contents, which the application may have modified."""
+    for event in events:
+        attributes = _attributes(event)
+        if "data" in attributes:
+            attributes["data"] = parse(event.payload)
+        if "meta" in attributes:
+            attributes["meta"] = parse(event.metadata)

@@ -1,42 +1,78 @@
+"""The store for blocking code."""
+
+import inspect
 import threading
 from collections.abc import Callable, Iterator
-from typing import Concatenate, ParamSpec, TypeVar
+from typing import Concatenate, ParamSpec, TypeVar, overload
 
-from redis import Redis, backoff, retry
+from redis import Redis
+from redis.asyncio import Redis as AsyncRedis
 
-from ._connection import Retries, fields
-from ._errors import SierraError
-from ._events import Event, NewEvent, encode
-from ._feed import Filter, Page, Worker, poll
-from ._transaction import Transaction, commit, load
+from . import _reads, _writes
+from ._base_store import BaseStore, S
+from ._blocking import NEEDS_ASYNC_STORE, refuse_async, run
+from ._decision import Execution, Outcome
+from ._endpoint import Endpoint
+from ._events import Event, NewEvent
+from ._feed import ALL_EVENTS, Filter, Follower, Page
+from ._json import Json
+from ._member import Handler, Member, Start, WorkOptions, require_handler
+from ._reads import Range
+from ._transaction import Transaction
+from ._worker import Worker
 
 P = ParamSpec("P")
 T = TypeVar("T")
-_ALL = Filter()
 
 
-class Store:
-    """An event store on a connection. Thread-safe. `append`, `read` and `decide` retry for `timeout` seconds."""
+class Store(BaseStore):
+    """An event store. Create one with `Store.connect`, and share it between all threads."""
+
+    _is_async = False
 
     def __init__(self, redis: Redis, *, timeout: float = 30) -> None:
-        """Disables the retries of `redis`, which ignore the timeout and hide unknown outcomes."""
-        redis.set_retry(retry.Retry(backoff.NoBackoff(), 0))
-        self._redis = redis
-        self._timeout = timeout
+        """Copies the connection settings of a client, which the store neither uses nor changes."""
+        if isinstance(redis, AsyncRedis):
+            raise TypeError("Store cannot use a client of redis.asyncio: use AsyncStore")
+        if isinstance(redis, str):
+            raise TypeError("Store needs a client of redis-py: pass a URL to Store.connect")
+        super().__init__([Endpoint.of_client(redis)], timeout)
+
+    def __enter__(self: S) -> S:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Closes the connections, and stops `follow` and `work`. Running calls finish, and new calls fail."""
+        run(self._pool.close())
 
     def append(self, stream: str, event: NewEvent, *more: NewEvent, expected: int | None = None) -> int:
-        """Appends events atomically, and returns the last version. `expected=-1` requires an empty stream."""
-        writes = [(stream, ["EAPPEND", stream, *encode(each)]) for each in (event, *more)]
-        retries, checks = Retries(self._redis, self._timeout), []
-        if expected == -1 and more:  # a deleted stream is empty, but continues its versions
-            last = retries.send(["ESVER", stream])[0]
-            checks, expected = [["ECHECK", stream, "empty"]], -1 if last is None else last
-        reply = commit(retries, checks, writes, {} if expected is None else {stream: expected})
-        return int(fields(reply)[b"stream_version"])
+        """Appends events atomically, and returns the last version.
 
-    def read(self, stream: str) -> list[Event]:
-        """Returns the remaining events of a stream."""
-        return load(Retries(self._redis, self._timeout), stream).events
+        Raises:
+            WrongVersionError: The stream is not at the version `expected`, which is -1 for an empty stream.
+        """
+        return run(_writes.append(self._new_call(), stream, (event, *more), expected))
+
+    def read(self, stream: str, *, after: int | None = None, last: int | None = None) -> list[Event]:
+        """Returns the remaining events of a stream, oldest first.
+
+        Args:
+            after: Returns only the events after this version.
+            last: Returns at most this many of the newest events.
+        """
+        (events,) = run(_reads.read(self._new_call(), [Range.of(stream, after, last)]))
+        return events
+
+    def read_many(self, *streams: str) -> list[list[Event]]:
+        """Reads several streams in one round trip. Only a decision sees all its streams at the same instant."""
+        return run(_reads.read(self._new_call(), [Range.of(stream) for stream in streams]))
+
+    def erase(self, stream: str) -> int:
+        """Permanently erases the payloads and metadata of a stream's events, and returns the number of events."""
+        return run(_writes.erase(self._new_call(), stream))
 
     def decide(self, decision: Callable[Concatenate[Transaction, P], T], /, *args: P.args, **kwargs: P.kwargs) -> T:
         """Runs a decision, stores its events exactly once, and returns its result.
@@ -44,31 +80,101 @@ class Store:
         The decision runs again if a stream that it has read changes first, so it must have no other effects.
         If the decision raises an exception, nothing is stored.
         """
-        retries = Retries(self._redis, self._timeout)
-        while True:
-            transaction = Transaction(retries)
-            try:
-                result = decision(transaction, *args, **kwargs)
-            except Exception as error:
-                if isinstance(error, SierraError) or transaction._is_current():
-                    raise
-            else:
-                if transaction._commit():
-                    return result
-            retries.pause("the streams of the decision keep changing")
+        # A subclass that predates `execute` may have its own method of that name.
+        return Store.execute(self, lambda tx: decision(tx, *args, **kwargs)).result
 
-    def follow(self, token: str = "", filter: Filter = _ALL, *, stop: threading.Event | None = None) -> Iterator[Page]:
-        """Yields the pages after a token until `stop` is set. An idle store yields empty pages."""
-        while page := poll(self._redis, ["AFTER", token or "", *filter._arguments()], stop or threading.Event()):
-            token = page.token
+    @overload
+    def execute(self, decision: Callable[[Transaction], T], /, *, metadata: object = None) -> Outcome[T]: ...
+
+    @overload
+    def execute(
+        self,
+        decision: Callable[[Transaction], object],
+        /,
+        *,
+        key: str | None,
+        fingerprint: str | bytes | None = None,
+        metadata: object = None,
+    ) -> Outcome[Json]: ...
+
+    def execute(
+        self,
+        decision: Callable[[Transaction], object],
+        /,
+        *,
+        key: str | None = None,
+        fingerprint: str | bytes | None = None,
+        metadata: object = None,
+    ) -> Outcome[Json]:
+        """Runs a decision like `decide`, and also returns the versions that it has written.
+
+        Args:
+            key: The stream for this request's receipt, with the tag of the decision's streams. A repeated request
+                gets the first outcome and stores nothing. The first request also gets the result in its JSON form.
+            fingerprint: The content of the request, which a repetition must match.
+            metadata: The metadata of each event that has none.
+
+        Raises:
+            KeyReusedError: The key belongs to a request with another fingerprint.
+        """
+        execution = Execution(self._new_call(), key, fingerprint, metadata)
+        while True:
+            if outcome := run(execution.earlier_outcome()):
+                return outcome
+            try:
+                with execution.attempt as attempt:
+                    result = decision(Transaction(attempt))
+            except Exception as error:
+                if run(execution.restart_after(error)):
+                    continue
+                raise
+            refuse_async(result)
+            if outcome := run(execution.commit(result)):
+                return outcome
+
+    def follow(
+        self,
+        token: str = "",
+        filter: Filter = ALL_EVENTS,
+        *,
+        name: str | None = None,
+        stop: threading.Event | None = None,
+    ) -> Iterator[Page]:
+        """Yields the pages after a token until `stop` is set. An idle store yields empty pages.
+
+        With a `name`, the server reports the consumer's lag in its metrics and its console.
+        """
+        follower = Follower(self._pool, token, filter, name, self._stop_condition(stop))
+        while page := run(follower.poll()):
             yield page
 
     def work(
-        self, group: str, name: str, handler: Callable[[Event], object], filter: Filter = _ALL, *,
+        self,
+        group: str,
+        name: str | None = None,
+        handler: Handler | None = None,
+        filter: Filter = ALL_EVENTS,
+        *,
+        start: Start = "start",
+        max_deliveries: int | None = None,
+        timeout: float | None = None,
+        concurrency: int = 1,
         stop: threading.Event | None = None,
-    ) -> None:  # fmt: skip
-        """Handles a group's events at least once, as the member `name`, until `stop` is set.
+    ) -> None:
+        """Handles a group's events at least once, until `stop` is set.
 
-        An exception rejects the event, and the later events of its stream wait. See also `Delay` and `Park`.
+        Args:
+            name: The member's name, which no other worker may use. The default is a unique name.
+            handler: Required. An exception rejects the event, and the later events of its stream wait.
+                See also `Delay` and `Park`.
+            start: Where a new group starts: "start", "latest" or a time.
+            max_deliveries: After how many failures a new group parks an event.
+            timeout: The seconds for one event. A late handler's event is rejected once the handler returns, and
+                can meanwhile move to another member. See `time_left`.
+            concurrency: The number of threads that handle different streams, including the calling thread.
         """
-        Worker(self._redis, group, name, filter).run(handler, stop or threading.Event())
+        if inspect.iscoroutinefunction(handler):
+            raise TypeError(NEEDS_ASYNC_STORE)
+        options = WorkOptions(filter, start, max_deliveries, timeout, concurrency)
+        member = Member(self._pool, group, name, options, self._stop_condition(stop))
+        Worker(member, require_handler(handler)).run()

@@ -1,95 +1,67 @@
+"""The interface through which a decision reads and writes."""
+
 from datetime import timedelta
-from typing import Any, NamedTuple
 
-from ._connection import Retries, fields, millis
-from ._errors import TrimmedError, WrongVersionError
-from ._events import FIELDS, Event, NewEvent, decode, encode
-
-
-class History(NamedTuple):
-    events: list[Event]
-    version: int
-    is_complete: bool
+from ._attempt import Attempt
+from ._blocking import run
+from ._errors import SierraError
+from ._events import Event, NewEvent
+from ._reads import Range
 
 
-def load(retries: Retries, stream: str) -> History:
-    """Reads a stream up to the version that the partition's leader reports."""
-    events: list[Event] = []
-    version = None
-    while True:
-        scan = ["ESCAN", stream, events[-1].version + 1 if events else 0, "+", "COUNT", 1000, *FIELDS]
-        latest, life, page = retries.send(["ESVER", stream], ["ESLIFE", stream], scan)
-        version = latest if version is None else version  # a node may never reach the latest version of a busy stream
-        if version is None:
-            return History([], -1, True)
-        life, page = fields(life), fields(page)
-        events += map(decode, page[b"events"])
-        first, last = life[b"first_version"], life[b"last_version"]
-        is_short = first is not None and first <= version and (not events or events[-1].version < version)
-        if last is None or last < version or (is_short and not page[b"has_more"]):
-            retries.pause("the node lags, or the stream's last event is lost")
-        elif not page[b"has_more"]:
-            events = [event for event in events if life[b"begins"] <= event.version <= version]
-            return History(events, version, len(events) > version - life[b"begins"])
-
-
-def commit(retries: Retries, checks: list[Any], writes: list[Any], versions: dict[str, int]) -> Any:
-    """Runs a transaction whose writes follow the given versions, and returns the reply to the last write."""
-    retries.send(["MULTI"], ["EXEC"])  # writes behind a rejected MULTI could run one by one
-    commands = [["MULTI"], *checks]
-    for stream, command in writes:
-        if stream in versions:
-            command = [*command, "EXPECTED_VERSION", _expected(versions[stream])]
-            versions[stream] += command[0] == "EAPPEND"
-        commands.append(command)
-    return retries.send(*commands, ["EXEC"])[-1][-1]
-
-
-def _expected(version: int) -> int | str:
-    return "empty" if version < 0 else version
-
-
-class Transaction:
-    """One attempt of a decision. All its streams need a common tag, such as `{show-1}`."""
-
-    def __init__(self, retries: Retries) -> None:
-        self._retries = retries
-        self._reads: dict[str, History] = {}
-        self._writes: list[tuple[str, list[Any]]] = []
-
-    def read(self, stream: str, *, allow_trimmed: bool = False) -> list[Event]:
-        """Returns the stored events, without this attempt's appends. The decision runs again if the stream changes."""
-        if stream not in self._reads:
-            self._reads[stream] = load(self._retries, stream)
-        if not self._reads[stream].is_complete and not allow_trimmed:
-            raise TrimmedError(f"TRIMMED {stream} lacks events: pass allow_trimmed=True to decide without them")
-        return list(self._reads[stream].events)
+class _BaseTransaction:
+    def __init__(self, attempt: Attempt) -> None:
+        self._attempt = attempt
 
     def append(self, stream: str, *events: NewEvent) -> None:
         """Appends events when the decision returns."""
-        self._writes += [(stream, ["EAPPEND", stream, *encode(event)]) for event in events]
+        self._require_open()
+        self._attempt.append(stream, events)
 
     def set_deadline(self, stream: str, after: timedelta, event: NewEvent) -> None:
         """Makes the server append an event later, unless the stream gets another event first."""
-        self._writes.append((stream, ["ELATER", f"+{millis(after)}ms", stream, *encode(event)]))
+        self._require_open()
+        self._attempt.set_deadline(stream, after, event)
 
-    def _is_current(self) -> bool:
-        """Returns whether all reads show the same instant, which a decision without writes must check itself."""
-        if len(self._reads) < 2:
-            return True
-        latest = self._retries.send(*(["ESVER", stream] for stream in self._reads))
-        return latest == [None if read.version < 0 else read.version for read in self._reads.values()]
+    def _require_open(self) -> None:
+        if self._attempt.is_finished:
+            raise SierraError("FINISHED the transaction has ended: write before the decision returns")
 
-    def _commit(self) -> bool:
-        """Returns False after a conflict."""
-        if not self._writes:
-            return self._is_current()
-        versions = {stream: read.version for stream, read in self._reads.items()}
-        checks = [["ECHECK", stream, _expected(version)] for stream, version in versions.items()]
-        # Deleting a stream does not change its version.
-        checks += [["ECHECK", stream, "exists"] for stream, read in self._reads.items() if read.events]
-        try:
-            commit(self._retries, checks, self._writes, versions)
-        except WrongVersionError:
-            return False
-        return True
+
+class Transaction(_BaseTransaction):
+    """One attempt of a decision. All its streams need a common tag, such as `{show-1}`."""
+
+    def read(
+        self, stream: str, *, after: int | None = None, last: int | None = None, allow_trimmed: bool = False
+    ) -> list[Event]:
+        """Returns the stored events, without this attempt's appends. The decision runs again if the stream changes.
+
+        Args:
+            after: Returns only the events after this version, such as the version of a snapshot.
+            last: Returns at most this many of the newest events, oldest first.
+            allow_trimmed: Returns the remaining events instead of raising `TrimmedError`.
+
+        Raises:
+            TrimmedError: Requested events are missing, or the stream was deleted since version `after`.
+        """
+        (events,) = run(self._attempt.read([Range.of(stream, after, last)], allow_trimmed))
+        return events
+
+    def read_many(self, *streams: str, allow_trimmed: bool = False) -> list[list[Event]]:
+        """Reads several streams in one round trip, and returns the events of each."""
+        return run(self._attempt.read([Range.of(stream) for stream in streams], allow_trimmed))
+
+
+class AsyncTransaction(_BaseTransaction):
+    """The `Transaction` of an `AsyncStore`. Only reads are awaited."""
+
+    async def read(
+        self, stream: str, *, after: int | None = None, last: int | None = None, allow_trimmed: bool = False
+    ) -> list[Event]:
+        """Returns the stored events. See `Transaction.read`."""
+        (events,) = await self._attempt.read([Range.of(stream, after, last)], allow_trimmed)
+        return events
+
+    async def read_many(self, *streams: str, allow_trimmed: bool = False) -> list[list[Event]]:
+        """Reads several streams in one round trip, and returns the events of each."""
+        return await self._attempt.read([Range.of(stream) for stream in streams], allow_trimmed)

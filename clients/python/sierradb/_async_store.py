@@ -1,0 +1,151 @@
+"""The store for asyncio."""
+
+import asyncio
+import inspect
+from collections.abc import AsyncIterator, Awaitable, Callable
+from typing import Concatenate, ParamSpec, TypeVar, overload
+
+from redis.asyncio import Redis
+
+from . import _reads, _writes
+from ._async_worker import AsyncWorker
+from ._base_store import BaseStore, S
+from ._decision import Execution, Outcome
+from ._endpoint import Endpoint
+from ._events import Event, NewEvent
+from ._feed import ALL_EVENTS, Filter, Follower, Page
+from ._json import Json
+from ._member import Handler, Member, Start, WorkOptions, require_handler
+from ._reads import Range
+from ._transaction import AsyncTransaction
+
+P = ParamSpec("P")
+T = TypeVar("T")
+
+
+class AsyncStore(BaseStore):
+    """`Store` for asyncio. Create one with `AsyncStore.connect`, and share it between the tasks of one event loop.
+
+    A canceled write may already be stored.
+    """
+
+    _is_async = True
+
+    def __init__(self, redis: Redis, *, timeout: float = 30) -> None:
+        """Copies the connection settings of a client, which the store neither uses nor changes."""
+        if not isinstance(redis, Redis):
+            raise TypeError(
+                "AsyncStore needs a client of redis.asyncio: use Store, or pass a URL to AsyncStore.connect"
+            )
+        super().__init__([Endpoint.of_client(redis)], timeout)
+
+    async def __aenter__(self: S) -> S:
+        return self
+
+    async def __aexit__(self, *exception: object) -> None:
+        await self.close()
+
+    async def close(self) -> None:
+        """Closes the connections, and stops `follow` and `work`. Running calls finish, and new calls fail."""
+        await self._pool.close()
+
+    async def append(self, stream: str, event: NewEvent, *more: NewEvent, expected: int | None = None) -> int:
+        """Appends events atomically, and returns the last version. See `Store.append`."""
+        return await _writes.append(self._new_call(), stream, (event, *more), expected)
+
+    async def read(self, stream: str, *, after: int | None = None, last: int | None = None) -> list[Event]:
+        """Returns the remaining events of a stream, oldest first. See `Store.read`."""
+        (events,) = await _reads.read(self._new_call(), [Range.of(stream, after, last)])
+        return events
+
+    async def read_many(self, *streams: str) -> list[list[Event]]:
+        """Reads several streams in one round trip. Only a decision sees all its streams at the same instant."""
+        return await _reads.read(self._new_call(), [Range.of(stream) for stream in streams])
+
+    async def erase(self, stream: str) -> int:
+        """Permanently erases the payloads and metadata of a stream's events, and returns the number of events."""
+        return await _writes.erase(self._new_call(), stream)
+
+    async def decide(
+        self, decision: Callable[Concatenate[AsyncTransaction, P], Awaitable[T]], /, *args: P.args, **kwargs: P.kwargs
+    ) -> T:
+        """Runs a decision, stores its events exactly once, and returns its result. See `Store.decide`."""
+        outcome = await self.execute(lambda tx: decision(tx, *args, **kwargs))
+        return outcome.result
+
+    @overload
+    async def execute(
+        self, decision: Callable[[AsyncTransaction], Awaitable[T]], /, *, metadata: object = None
+    ) -> Outcome[T]: ...
+
+    @overload
+    async def execute(
+        self,
+        decision: Callable[[AsyncTransaction], Awaitable[object]],
+        /,
+        *,
+        key: str | None,
+        fingerprint: str | bytes | None = None,
+        metadata: object = None,
+    ) -> Outcome[Json]: ...
+
+    async def execute(
+        self,
+        decision: Callable[[AsyncTransaction], object],
+        /,
+        *,
+        key: str | None = None,
+        fingerprint: str | bytes | None = None,
+        metadata: object = None,
+    ) -> Outcome[Json]:
+        """Runs a decision, optionally once for a request key, and returns its outcome. See `Store.execute`."""
+        execution = Execution(self._new_call(), key, fingerprint, metadata)
+        while True:
+            if outcome := await execution.earlier_outcome():
+                return outcome
+            try:
+                with execution.attempt as attempt:
+                    result = decision(AsyncTransaction(attempt))
+                    while inspect.isawaitable(result):
+                        result = await result
+            except Exception as error:
+                if await execution.restart_after(error):
+                    continue
+                raise
+            if outcome := await execution.commit(result):
+                return outcome
+
+    async def follow(
+        self,
+        token: str = "",
+        filter: Filter = ALL_EVENTS,
+        *,
+        name: str | None = None,
+        stop: asyncio.Event | None = None,
+    ) -> AsyncIterator[Page]:
+        """Yields the pages after a token until `stop` is set. See `Store.follow`."""
+        follower = Follower(self._pool, token, filter, name, self._stop_condition(stop))
+        while page := await follower.poll():
+            yield page
+
+    async def work(
+        self,
+        group: str,
+        name: str | None = None,
+        handler: Handler | None = None,
+        filter: Filter = ALL_EVENTS,
+        *,
+        start: Start = "start",
+        max_deliveries: int | None = None,
+        timeout: float | None = None,
+        concurrency: int = 1,
+        stop: asyncio.Event | None = None,
+    ) -> None:
+        """Handles a group's events at least once, in up to `concurrency` tasks. See `Store.work`.
+
+        `timeout` cancels a handler. Setting `stop` lets the running handlers finish, whereas canceling the worker
+        cancels the handlers and releases their events. In both cases, the worker leaves its group.
+        """
+        options = WorkOptions(filter, start, max_deliveries, timeout, concurrency)
+        member = Member(self._pool, group, name, options, self._stop_condition(stop))
+        await AsyncWorker(member, require_handler(handler)).run()

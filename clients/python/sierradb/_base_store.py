@@ -1,0 +1,44 @@
+"""What `Store` and `AsyncStore` have in common."""
+
+import asyncio
+import threading
+from collections.abc import Callable, Sequence
+from typing import ClassVar, TypeVar
+
+from ._call import Call
+from ._deadline import Deadline
+from ._endpoint import Endpoint
+from ._pool import AsyncPool, BlockingPool
+
+S = TypeVar("S", bound="BaseStore")
+
+
+class BaseStore:
+    _is_async: ClassVar[bool]
+
+    def __init__(self, endpoints: Sequence[Endpoint], timeout: float) -> None:
+        self._pool = AsyncPool(endpoints) if self._is_async else BlockingPool(endpoints)
+        self._timeout = timeout
+
+    @classmethod
+    def connect(cls: type[S], url: str, /, *more_urls: str, timeout: float = 30, **options: object) -> S:
+        """Returns a store that connects on demand, and moves to the next URL after an error or silence.
+
+        Args:
+            url: `redis://user:password@host:port`, or `rediss://...` for TLS.
+            more_urls: Other nodes of the same cluster.
+            timeout: The seconds for which a read, write or decision retries.
+            options: Connection options of redis-py, such as `password`, `ssl_ca_certs` or `max_connections`.
+        """
+        endpoints = [Endpoint.of_url(each, options, is_async=cls._is_async) for each in (url, *more_urls)]
+        store = cls.__new__(cls)
+        BaseStore.__init__(store, endpoints, timeout)
+        return store
+
+    def _new_call(self) -> Call:
+        self._pool.require_open()
+        return Call(self._pool, Deadline(self._timeout))
+
+    def _stop_condition(self, stop: threading.Event | asyncio.Event | None) -> Callable[[], bool]:
+        self._pool.require_open()
+        return lambda: self._pool.is_closed or (stop is not None and stop.is_set())

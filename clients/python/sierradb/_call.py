@@ -1,0 +1,134 @@
+"""Retries and failover."""
+
+import logging
+import random
+from collections.abc import Sequence
+
+import redis
+
+from ._connection import Connection
+from ._deadline import Deadline
+from ._errors import RetryTimeoutError, SierraError, WrongVersionError, is_outcome_unknown, is_retryable, translate
+from ._pool import Pool
+from ._protocol import EXEC, MULTI, Command, Reply
+
+log = logging.getLogger("sierradb")
+
+BLOCK_MILLIS = 500  # how long the server holds the poll of a consumer
+_FIRST_BACKOFF_SECONDS = 0.01
+_MAX_BACKOFF_SECONDS = 0.5
+
+
+class Call:
+    """The requests of one operation, which share a deadline and a backoff.
+
+    A failed request is repeated on the next node. Other calls follow only if that node answers or the first node is
+    unreachable, so an error that all nodes report does not disturb them.
+    """
+
+    def __init__(self, pool: Pool, deadline: Deadline, *, is_consumer: bool = False) -> None:
+        pool.adopt()
+        self._pool = pool
+        self._deadline = deadline
+        self._is_consumer = is_consumer
+        self._backoff = _FIRST_BACKOFF_SECONDS
+        self._next_node: int | None = None
+        self._unresolved_writes = 0  # the attempts of the current write that may be stored
+
+    async def send(self, commands: Sequence[Command], *, is_write: bool = False) -> list[Reply]:
+        """Pipelines idempotent commands. Returns their replies, or raises the first error that no retry has cured."""
+        has_warned = False
+        while True:
+            await self._admit()
+            node = self._pool.preferred_node if self._next_node is None else self._next_node
+            try:
+                return await self._send_to(node, commands, is_write)
+            except (redis.RedisError, OSError) as cause:
+                error = translate(cause)
+            finally:
+                if not self._is_consumer:
+                    self._pool.return_slot()
+
+            self._raise_if_final(error, is_write)
+            self._next_node = self._pool.node_after(node)
+            if error.code == "CONNECTION":
+                await self._pool.abandon(node)
+            failure = f"{error} (from {self._pool.endpoints[node].address})"
+            if not has_warned and self._deadline.remaining():
+                log.warning("retrying after %s", failure)
+                has_warned = True
+            await self.pause(failure)
+
+    async def pause(self, cause: str) -> None:
+        """Waits before a retry, or raises RetryTimeoutError."""
+        await self._pool.sleep(min(random.uniform(0, self._backoff), self._deadline.remaining()))
+        self._backoff = min(2 * self._backoff, _MAX_BACKOFF_SECONDS)
+        if not self._deadline.remaining():
+            raise self._timeout(cause)
+
+    async def wait_for_replica(self) -> None:
+        """Gives a lagging node some time, and then tries the next node."""
+        if self._backoff == _MAX_BACKOFF_SECONDS:
+            self._next_node = self._pool.node_after(self._pool.preferred_node)
+        await self.pause("the node lags, or the stream's last event is lost")
+
+    async def _admit(self) -> None:
+        remaining = self._deadline.remaining()
+        if not remaining:
+            raise self._timeout("no time is left")
+        if not self._is_consumer and not await self._pool.take_slot(remaining):
+            raise self._timeout("all connections are busy; max_connections sets their number")
+
+    async def _send_to(self, node: int, commands: Sequence[Command], is_write: bool) -> list[Reply]:
+        connection = await self._pool.acquire(node, self._deadline)
+        timeout = self._pool.endpoints[node].reply_timeout
+        if self._is_consumer:
+            timeout += BLOCK_MILLIS / 1000
+        deadline = self._deadline.within(timeout)
+        try:
+            if is_write:
+                replies = await self._write(connection, commands, deadline)
+            else:
+                replies = _checked(await connection.exchange(commands, deadline))
+        except redis.ResponseError:
+            await self._pool.release(node, connection)
+            raise
+        except BaseException:
+            await connection.close()
+            raise
+        await self._pool.release(node, connection)
+        if self._next_node is not None:
+            self._pool.preferred_node = node
+            self._next_node = None
+        return replies
+
+    async def _write(self, connection: Connection, commands: Sequence[Command], deadline: Deadline) -> list[Reply]:
+        if connection.needs_multi_probe and commands[0] == MULTI:
+            _checked(await connection.exchange([MULTI, EXEC], deadline))
+        self._unresolved_writes += 1
+        try:
+            return _checked(await connection.exchange(commands, deadline))
+        except redis.RedisError as error:
+            if not is_outcome_unknown(translate(error)):
+                self._unresolved_writes -= 1
+            raise
+
+    def _raise_if_final(self, error: SierraError, is_write: bool) -> None:
+        if is_retryable(error, is_write=is_write):
+            return
+        if isinstance(error, WrongVersionError):
+            # The server recognizes a stored write before it compares versions, so no earlier attempt has succeeded.
+            self._unresolved_writes = 0
+        if self._unresolved_writes:
+            raise self._timeout(error) from error
+        raise error
+
+    def _timeout(self, cause: object) -> RetryTimeoutError:
+        return RetryTimeoutError(cause, outcome_unknown=self._unresolved_writes > 0)
+
+
+def _checked(replies: list[Reply]) -> list[Reply]:
+    for reply in replies:
+        if isinstance(reply, redis.ResponseError):
+            raise reply
+    return replies

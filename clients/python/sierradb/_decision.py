@@ -1,0 +1,101 @@
+"""The attempts of a decision, and the receipts that make requests idempotent."""
+
+import hashlib
+from dataclasses import dataclass
+from typing import Generic, TypeVar
+
+from ._attempt import Attempt
+from ._call import Call
+from ._errors import KeyReusedError, RetryTimeoutError, SierraError
+from ._events import Event, NewEvent
+from ._json import Json, parse, serialize
+from ._reads import Range
+
+T = TypeVar("T")
+
+_RECEIPT = "RequestCompleted"
+
+
+@dataclass(frozen=True)
+class Outcome(Generic[T]):
+    """What `execute` has done.
+
+    Attributes:
+        result: The value that the decision returned. With a request key, this is always the value's JSON form.
+        versions: The last version that the decision appended to each stream.
+        repeated: Whether the outcome is that of an earlier request with the same key.
+    """
+
+    result: T
+    versions: dict[str, int]
+    repeated: bool = False
+
+
+class Execution:
+    """Everything around the calls of a decision, which the stores make themselves."""
+
+    def __init__(self, call: Call, key: str | None, fingerprint: str | bytes | None, metadata: object) -> None:
+        if key is None and fingerprint is not None:
+            raise ValueError("a fingerprint needs a key")
+        self._call = call
+        self._key = key
+        self._digest = _digest(fingerprint)
+        self.attempt = Attempt(call, serialize(metadata), earlier={})
+
+    async def earlier_outcome(self) -> Outcome[Json] | None:
+        """Looks for the key's receipt. The attempt then conflicts with any concurrent repetition."""
+        if self._key is None:
+            return None
+        (receipts,) = await self.attempt.read([Range(self._key, last=1)], allow_trimmed=True)
+        return self._outcome_of(receipts[0]) if receipts else None
+
+    async def commit(self, result: T) -> Outcome[T] | None:
+        """Stores the attempt's events. After a conflict, prepares the next attempt and returns None."""
+        if self._key is not None:
+            return await self._commit_with_receipt(self._key, result)
+        versions = await self.attempt.commit()
+        if versions is None:
+            await self._restart()
+            return None
+        return Outcome(result, versions)
+
+    async def restart_after(self, error: Exception) -> bool:
+        """Prepares the next attempt if inconsistent reads may have caused the decision's exception."""
+        if isinstance(error, RetryTimeoutError) or await self.attempt.is_current():
+            return False
+        await self._restart()
+        return True
+
+    async def _restart(self) -> None:
+        await self._call.pause("the streams of the decision keep changing")
+        self.attempt = self.attempt.successor()
+
+    async def _commit_with_receipt(self, key: str, result: object) -> Outcome[Json] | None:
+        versions = await self.attempt.pin_versions()
+        if key in versions:
+            raise ValueError(f"the decision appends to its key {key!r}: give each request a stream of its own")
+        receipt = serialize({"fingerprint": self._digest, "result": result, "versions": versions})
+        self.attempt.append(key, [NewEvent(_RECEIPT, receipt)])
+        if await self.attempt.commit() is None:
+            await self._restart()
+            return None
+        return Outcome(parse(receipt)["result"], versions)
+
+    def _outcome_of(self, receipt: Event) -> Outcome[Json]:
+        if receipt.name == "$erased":
+            raise SierraError(f"ERASED the request {self._key} was completed, but its result is erased")
+        if receipt.name != _RECEIPT:
+            raise KeyReusedError(f"KEYREUSED {self._key} has other events: give each request a stream of its own")
+        if receipt.data["fingerprint"] != self._digest:
+            raise KeyReusedError(f"KEYREUSED {self._key} belongs to a request with another fingerprint: use a new key")
+        return Outcome(receipt.data.get("result"), receipt.data["versions"], repeated=True)
+
+
+def _digest(fingerprint: str | bytes | None) -> str | None:
+    if fingerprint is None:
+        return None
+    if isinstance(fingerprint, str):
+        fingerprint = fingerprint.encode()
+    if not isinstance(fingerprint, (bytes, bytearray)):
+        raise TypeError(f"a fingerprint must be str or bytes, not {type(fingerprint).__name__}")
+    return hashlib.sha256(fingerprint).hexdigest()

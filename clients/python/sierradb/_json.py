@@ -1,0 +1,81 @@
+"""Converts payloads, metadata and results to and from JSON."""
+
+import dataclasses
+import json
+import math
+from collections.abc import Iterator
+from datetime import date, time
+from decimal import Decimal
+from enum import Enum
+from typing import Any, Protocol, TypeAlias, runtime_checkable
+from uuid import UUID
+
+Json: TypeAlias = Any  # as in the json module, only the application knows the shape
+
+
+@runtime_checkable
+class _PydanticModel(Protocol):
+    def model_dump(self, *, mode: str, by_alias: bool, round_trip: bool) -> object: ...
+
+
+def serialize(value: object) -> bytes:
+    """Returns JSON, except that bytes stay unchanged and None is empty."""
+    if value is None:
+        return b""
+    if isinstance(value, (bytes, bytearray)):
+        return bytes(value)
+    return _encoder.encode(value).encode()
+
+
+def parse(content: bytes) -> Json:
+    """Parses JSON, and returns None for empty content."""
+    if not content:
+        return None
+    # For a small payload, json.loads spends most of its time looking for other encodings and surrounding whitespace.
+    try:
+        text = content.decode()
+        value, end = _decoder.raw_decode(text)
+        if end == len(text):
+            return value
+    except ValueError:
+        pass
+    return json.loads(content)
+
+
+def _convert(value: object) -> object:
+    if dataclasses.is_dataclass(value) and not isinstance(value, type):
+        return dataclasses.asdict(value)
+    if isinstance(value, (date, time)):
+        return value.isoformat()
+    if isinstance(value, (Decimal, UUID)):
+        return str(value)
+    if isinstance(value, Enum):
+        return value.value
+    if isinstance(value, _PydanticModel):
+        return _convert_model(value)
+    raise TypeError(f"cannot store a {type(value).__name__} as JSON: convert the value, or pass bytes")
+
+
+def _convert_model(model: _PydanticModel) -> object:
+    """Returns the form that `model_validate` accepts. Refuses values that pydantic replaces with null or a mask."""
+    converted = model.model_dump(mode="json", by_alias=True, round_trip=True)
+    for value in _leaves(model.model_dump(mode="python", by_alias=True, round_trip=True)):
+        if isinstance(value, float) and not math.isfinite(value):
+            raise ValueError(f"cannot store {value} in a {type(model).__name__} as JSON: use None or a string")
+        if hasattr(value, "get_secret_value") and "**********" in _leaves(converted):
+            raise TypeError(f"a {type(value).__name__} would be stored as asterisks: pass its get_secret_value()")
+    return converted
+
+
+def _leaves(value: object) -> Iterator[object]:
+    if isinstance(value, dict):
+        value = list(value.values())
+    if isinstance(value, (list, tuple, set, frozenset)):
+        for item in value:
+            yield from _leaves(item)
+    else:
+        yield value
+
+
+_encoder = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_convert)
+_decoder = json.JSONDecoder()

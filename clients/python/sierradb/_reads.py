@@ -1,0 +1,177 @@
+"""Consistent reads of streams, also from a replica that lags."""
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from ._call import Call
+from ._events import ROW_FIELDS, Event, decode
+from ._protocol import EMPTY, Command, Reply, as_map, as_version
+
+_PAGE_EVENTS = 1000
+_STREAMS_PER_REQUEST = 500
+_FIELDS = (b"FIELDS", len(ROW_FIELDS), *ROW_FIELDS)
+
+
+class Range(NamedTuple):
+    """The events of a stream after a version, optionally only the last few."""
+
+    stream: str
+    after: int = EMPTY
+    last: int | None = None
+
+    @classmethod
+    def of(cls, stream: str, after: int | None = None, last: int | None = None) -> "Range":
+        if after is not None and after < EMPTY:
+            raise ValueError(f"after must be a version or -1, not {after}")
+        if last is not None and last < 1:
+            raise ValueError(f"last must be at least 1, not {last}")
+        return cls(stream, EMPTY if after is None else after, last)
+
+    def start(self, version: int) -> int:
+        """Returns the first version of the range in a stream that is at `version`."""
+        return self.after + 1 if self.last is None else max(self.after, version - self.last) + 1
+
+
+class _Life(NamedTuple):
+    """Where the stream begins after its last deletion, and its oldest remaining version."""
+
+    begins: int
+    first: int | None
+
+
+_NEVER_WRITTEN = _Life(begins=0, first=None)
+_UNTRIMMED = _Life(begins=0, first=0)
+
+
+class History:
+    """The events of a range, up to the version that the partition's leader reports. `load` fills a history."""
+
+    def __init__(self, wanted: Range, *, version: int | None = None, earlier: "History | None" = None) -> None:
+        """`version` replaces the leader's version. The events of an `earlier` read are reused if they still exist."""
+        self.range = wanted
+        self.events: list[Event] = []
+        self.version = EMPTY if version is None else version
+        self.is_loaded = False
+        self.is_lagging = False
+        self._has_version = version is not None
+        self._life = _NEVER_WRITTEN
+        if earlier and wanted.last is None:
+            self.events = list(earlier.events)
+            self._life = earlier._life
+        self._is_reusing = bool(self.events)
+        # A whole stream usually arrives in one page from version 0, which proves that nothing was trimmed.
+        self._needs_life = self._is_reusing or wanted.after != EMPTY or wanted.last is not None
+
+    @property
+    def exists(self) -> bool:
+        """Whether the stream has any event, in the range or not."""
+        return self._life.first is not None
+
+    @property
+    def is_complete(self) -> bool:
+        if EMPTY < self.range.after < self._life.begins:
+            return False  # the caller's state comes from deleted events
+        return len(self.events) > self.version - self._start()
+
+    def request(self) -> list[Command]:
+        stream = self.range.stream
+        commands: list[Command] = []
+        if not self._has_version:
+            commands.append((b"ESVER", stream))
+        if self._needs_life:
+            commands.append((b"ESLIFE", stream))
+        if self.range.last and not self._has_version:
+            commands.append((b"ESCAN", stream, b"+", b"-", b"COUNT", min(self.range.last, _PAGE_EVENTS), *_FIELDS))
+        else:
+            start = self.events[-1].version + 1 if self.events else self.range.start(self.version)
+            commands.append((b"ESCAN", stream, start, b"+", b"COUNT", _PAGE_EVENTS, *_FIELDS))
+        return commands
+
+    def receive(self, replies: Iterator[Reply]) -> None:
+        """Consumes the replies to `request`."""
+        is_backward = self.range.last is not None and not self._has_version
+        if not self._has_version:
+            # The first answer stays the target: a replica may never reach the latest version of a busy stream.
+            self.version = as_version(next(replies))
+            self._has_version = True
+        life = as_map(next(replies)) if self._needs_life else None
+        page = as_map(next(replies))
+        stream = _as_text(self.range.stream)
+        events = [decode(stream, row) for row in page[b"events"]]
+
+        if self.version == EMPTY:
+            self.events = []
+            self._life = _NEVER_WRITTEN
+            self.is_loaded = True
+        elif life is None:
+            self._receive_first_page(events)
+        elif not is_backward:
+            self._receive_page(events, life, has_more=page[b"has_more"])
+        elif not page[b"has_more"] or (events and events[-1].version <= self.range.start(self.version)):
+            self._receive_page(events[::-1], life, has_more=False)
+        # Otherwise, the backward page has missed the start of the range, and the next request reads forward.
+
+    def _receive_first_page(self, events: list[Event]) -> None:
+        self.events = events
+        if len(events) > self.version and events[self.version].version == self.version:
+            del events[self.version + 1 :]
+            self._life = _UNTRIMMED
+            self.is_loaded = True
+        else:
+            self._needs_life = True
+
+    def _receive_page(self, events: list[Event], reply: dict[bytes, Reply], *, has_more: bool) -> None:
+        life = _Life(reply[b"begins"], reply[b"first_version"])
+        if self._is_reusing:
+            self._is_reusing = False
+            if life != self._life or self.events[-1].version > self.version:
+                self.events = []
+                return
+        self._life = life
+        self.events += events
+
+        expects_events = life.first is not None and max(life.first, self._start()) <= self.version
+        is_short = expects_events and (not self.events or self.events[-1].version < self.version)
+        self.is_lagging = as_version(reply[b"last_version"]) < self.version or (is_short and not has_more)
+        if not is_short and not self.is_lagging:
+            start = self._start()
+            self.events = [event for event in self.events if start <= event.version <= self.version]
+            self.is_loaded = True
+
+    def _start(self) -> int:
+        return max(self.range.start(self.version), self._life.begins)
+
+
+def _as_text(stream: str | bytes | int) -> str:
+    """Converts any id that redis-py can send."""
+    if isinstance(stream, str):
+        return stream
+    return stream.decode() if isinstance(stream, bytes) else str(stream)
+
+
+async def load(call: Call, histories: Sequence[History]) -> None:
+    """Fills histories, with one round trip for the next page of all of them."""
+    while histories:
+        batch = histories[:_STREAMS_PER_REQUEST]
+        commands: list[Command] = []
+        for history in batch:
+            commands += history.request()
+        replies = iter(await call.send(commands))
+        for history in batch:
+            history.receive(replies)
+        histories = [history for history in histories if not history.is_loaded]
+        if histories and all(history.is_lagging for history in batch):
+            await call.wait_for_replica()
+
+
+async def read(call: Call, ranges: Sequence[Range]) -> list[list[Event]]:
+    histories = [History(wanted) for wanted in ranges]
+    await load(call, histories)
+    return [history.events for history in histories]
+
+
+async def current_versions(call: Call, streams: Sequence[str]) -> dict[str, int]:
+    if not streams:
+        return {}
+    replies = await call.send([(b"ESVER", stream) for stream in streams])
+    return {stream: as_version(reply) for stream, reply in zip(streams, replies, strict=True)}

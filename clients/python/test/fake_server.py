@@ -1,0 +1,115 @@
+"""A server that gives scripted replies, so that tests can inject faults below the real redis-py."""
+
+import socket
+import socketserver
+import threading
+from collections import defaultdict, deque
+from contextlib import suppress
+from uuid import UUID
+
+SILENCE = object()
+DISCONNECT = object()
+
+
+class Error(str):
+    """An error reply."""
+
+
+def row(version, payload="{}", sequence=None):
+    return [str(UUID(int=version)), 1500, version, "Added", payload, "", 0, version if sequence is None else sequence]
+
+
+def scan(*rows):
+    return {"has_more": 0, "events": list(rows)}
+
+
+def page(*streams):
+    """Returns a page of the feed with one event for each argument."""
+    events = [[stream, *row(streams[:index].count(stream), sequence=index)] for index, stream in enumerate(streams)]
+    return {"events": events, "token": "token", "caught_up": 1, "expired": 0}
+
+
+def encode(reply, protocol):
+    match reply:
+        case Error():
+            return f"-{reply}\r\n".encode()
+        case str():
+            return b"$%d\r\n%s\r\n" % (len(reply.encode()), reply.encode())
+        case int():
+            return b":%d\r\n" % reply
+        case list():
+            return b"*%d\r\n" % len(reply) + b"".join(encode(item, protocol) for item in reply)
+        case dict():
+            header = b"%%%d\r\n" % len(reply) if protocol == 3 else b"*%d\r\n" % (2 * len(reply))
+            return header + b"".join(encode(item, protocol) for pair in reply.items() for item in pair)
+    return b"_\r\n" if protocol == 3 else b"$-1\r\n"
+
+
+class FakeServer(socketserver.ThreadingTCPServer):
+    daemon_threads = True
+    request_queue_size = 100
+
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), Session)
+        self.url = f"redis://127.0.0.1:{self.server_address[1]}"
+        self.commands = []
+        self.scripts = defaultdict(deque)
+        self.defaults = {
+            "HELLO": {"proto": 3},
+            "INFO": "sierradb_version:0.8.0",
+            "EAPPEND": {"stream_version": 1},
+            "ESVER": 0,
+            "ESLIFE": {"begins": 0, "first_version": 0, "last_version": 1},
+            "ESCAN": scan(row(0)),
+            "EFEED": page(),
+        }
+        threading.Thread(target=self.serve_forever, args=[0.005], daemon=True).start()
+
+    def script(self, command, *replies):
+        """Sets the next replies to a command."""
+        self.scripts[command].extend(replies)
+
+    def received(self, name):
+        return [" ".join(command) for command in self.commands if command[0] == name]
+
+    def close(self):
+        self.shutdown()
+        self.server_close()
+
+
+class Session(socketserver.StreamRequestHandler):
+    disable_nagle_algorithm = True
+    protocol = 2
+    queued = None
+
+    def handle(self):
+        with suppress(ConnectionError):
+            while header := self.rfile.readline():
+                command = [self.read_word() for _ in range(int(header[1:]))]
+                self.server.commands.append(command)
+                reply = self.reply_to(command[0])
+                if reply is DISCONNECT:
+                    self.connection.shutdown(socket.SHUT_RDWR)
+                    return
+                if reply is SILENCE:
+                    self.rfile.read()
+                    return
+                self.wfile.write(encode(reply, self.protocol))
+
+    def read_word(self):
+        length = int(self.rfile.readline()[1:])
+        return self.rfile.read(length + 2)[:-2].decode()
+
+    def reply_to(self, name):
+        reply = self.server.defaults.get(name, "OK")
+        if name == "HELLO":
+            self.protocol = 3
+        elif name == "MULTI":
+            self.queued = []
+        elif name == "EXEC":
+            reply, self.queued = self.queued, None
+        elif self.queued is not None:
+            self.queued.append(reply)
+            reply = "QUEUED"
+        script = self.server.scripts[name]
+        return script.popleft() if script else reply

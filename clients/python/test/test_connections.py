@@ -1,0 +1,139 @@
+import asyncio
+import os
+import threading
+from pathlib import Path
+
+import pytest
+import redis
+from fake_server import DISCONNECT, SILENCE, Error
+from sierradb import AsyncStore, DiskFullError, NewEvent, RetryTimeoutError, SierraError, Store, WrongVersionError
+
+EVENT = NewEvent("Added")
+TABLE = (Path(__file__).parents[2] / "error-replies.tsv").read_text(encoding="utf-8")
+ERROR_REPLIES = [line.split("\t") for line in TABLE.splitlines() if not line.startswith("#")]
+
+
+def replies(*kinds):
+    return [(kind, reply) for kind, reply in ERROR_REPLIES if kind in kinds]
+
+
+async def until_received(server, name, count=1):
+    while len(server.received(name)) < count:
+        await asyncio.sleep(0.005)
+
+
+@pytest.mark.parametrize(("kind", "reply"), replies("temporary", "unknown"))
+def test_write_is_repeated_and_tracks_its_outcome(connect, server, kind, reply):
+    server.script("EAPPEND", Error(reply), Error("NOPERM no permission"))
+    with pytest.raises(SierraError) as raised:
+        connect(server.url).append("cart", EVENT)
+    first, second = server.received("EAPPEND")
+    assert first == second
+    assert getattr(raised.value, "outcome_unknown", False) == (kind == "unknown")
+
+
+@pytest.mark.parametrize(("kind", "reply"), replies("disk", "conflict", "permanent"))
+def test_write_fails_with_the_reply(connect, server, kind, reply):
+    server.script("EAPPEND", Error(reply))
+    with pytest.raises(SierraError) as raised:
+        connect(server.url).append("cart", EVENT)
+    assert str(raised.value) == reply.removeprefix("EXECABORT ")
+    assert isinstance(raised.value, DiskFullError) == (kind == "disk")
+    assert isinstance(raised.value, WrongVersionError) == (kind == "conflict")
+
+
+@pytest.mark.parametrize(("kind", "reply"), replies("temporary", "unknown", "disk"))
+def test_consumer_waits(server, kind, reply):
+    server.script("EFEED", Error(reply))
+    with Store.connect(server.url) as store:
+        assert next(store.follow(name="balances")).token == "token"
+    assert "NAME balances" in server.received("EFEED")[1]
+
+
+@pytest.mark.parametrize("fault", [DISCONNECT, SILENCE, Error("TRYAGAIN no quorum")])
+def test_moves_to_the_next_node_and_stays(connect, server, second_server, fault):
+    server.script("EAPPEND", fault)
+    store = connect(server.url + "?socket_timeout=1", second_server.url)
+    store.append("cart", EVENT)
+    store.append("cart", EVENT)
+    assert server.received("EAPPEND") == second_server.received("EAPPEND")[:1]
+    assert len(second_server.received("EAPPEND")) == 2
+
+
+@pytest.mark.parametrize(("silent_from", "is_unknown"), [("INFO", False), ("EAPPEND", True)])
+def test_timeout_reports_the_outcome_and_leaves_the_node(connect, server, second_server, silent_from, is_unknown):
+    server.script(silent_from, SILENCE)
+    store = connect(server.url, second_server.url, timeout=1)
+    with pytest.raises(RetryTimeoutError) as raised:
+        store.append("cart", EVENT)
+    assert raised.value.outcome_unknown == is_unknown
+    store.append("cart", EVENT)
+    assert len(second_server.received("EAPPEND")) == 1
+
+
+@pytest.mark.parametrize(
+    ("info", "transactions"),
+    [
+        ("sierradb_version:0.6.0", 2),
+        ("sierradb_version:0.7.0", 1),
+        ("sierradb_version:0.10.0", 1),
+        (Error("NOPERM"), 2),
+    ],
+)
+def test_empty_transaction_only_if_the_server_may_be_old(connect, server, info, transactions):
+    server.script("INFO", info)
+    connect(server.url).append("cart", EVENT, EVENT)
+    assert len(server.received("MULTI")) == transactions
+
+
+def test_constructor_copies_the_client_and_leaves_it_unchanged(server):
+    pool = redis.BlockingConnectionPool.from_url(server.url, client_name="shop", decode_responses=True)
+    client = redis.Redis(connection_pool=pool)
+    settings = dict(pool.connection_kwargs)
+    with Store(client) as store:
+        assert store.read("cart")[0].payload == b"{}"
+    assert "CLIENT SETNAME shop" in server.received("CLIENT")
+    assert pool.connection_kwargs == settings
+
+
+def test_request_starts_no_thread(server, monkeypatch):
+    with Store.connect(server.url) as store:
+        store.read("cart")
+        monkeypatch.delattr(threading.Thread, "start")
+        assert store.append("cart", EVENT) == 1
+
+
+def test_forked_process_opens_its_own_connection(server, monkeypatch):
+    with Store.connect(server.url) as store:
+        store.read("cart")
+        monkeypatch.setattr(os, "getpid", lambda: -1)
+        store.read("cart")
+    assert len(server.received("INFO")) == 2
+
+
+def test_closed_store_refuses_calls(connect, server):
+    store = connect(server.url)
+    store.close()
+    with pytest.raises(SierraError, match="CLOSED"):
+        store.read("cart")
+
+
+def test_polls_and_canceled_calls_keep_no_slot(server):
+    server.script("EFEED", SILENCE)
+    server.script("EAPPEND", SILENCE)
+
+    async def main():
+        async with AsyncStore(redis.asyncio.Redis.from_url(server.url, max_connections=1)) as store:
+            poll = asyncio.ensure_future(anext(store.follow()))
+            await until_received(server, "EFEED")
+            sent = asyncio.create_task(store.append("sent", EVENT))
+            waiting = asyncio.create_task(store.append("waiting", EVENT))
+            await until_received(server, "EAPPEND")
+            assert not poll.done()
+            for task in (waiting, sent, poll):
+                task.cancel()
+                await asyncio.wait([task])
+            await store.append("last", EVENT)
+
+    asyncio.run(asyncio.wait_for(main(), 30))
+    assert [command.split()[1] for command in server.received("EAPPEND")] == ["sent", "last"]

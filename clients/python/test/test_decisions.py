@@ -1,0 +1,83 @@
+import pytest
+import redis
+from fake_server import Error, row, scan
+from sierradb import NewEvent, SierraError, Store
+
+EVENT = NewEvent("Added")
+
+
+@pytest.fixture
+def store(server):
+    with Store.connect(server.url) as store:
+        yield store
+
+
+def add(tx, *streams):
+    count = sum(len(events) for events in tx.read_many(*streams))
+    tx.append(streams[0], EVENT)
+    return count
+
+
+@pytest.mark.parametrize(
+    ("operation", "round_trips"),
+    [
+        (lambda store: store.append("a", EVENT), 1),
+        (lambda store: store.append("a", EVENT, EVENT, expected=-1), 1),
+        (lambda store: store.read("a", last=1), 1),
+        (lambda store: store.read_many("a", "b"), 1),
+        (lambda store: store.decide(add, "a"), 2),
+        (lambda store: store.decide(add, "a", "b"), 2),
+    ],
+)
+def test_round_trips(store, monkeypatch, operation, round_trips):
+    store.read("a")
+    requests = []
+    send = redis.Connection.send_packed_command
+    monkeypatch.setattr(redis.Connection, "send_packed_command", lambda *args, **kw: requests.append(send(*args, **kw)))
+    operation(store)
+    assert len(requests) == round_trips
+
+
+def test_conflict_reads_only_new_events_and_restores_modified_data(store, server):
+    server.script("ESVER", 0, 1)
+    server.script("ESCAN", scan(row(0, "[10]")), scan(row(1, "[20]")))
+    server.script("EXEC", Error("EXECABORT WRONGVER current stream version is 1"))
+
+    def consume(tx):
+        tx.append("cart", EVENT)
+        return [event.data.pop() for event in tx.read("cart")]
+
+    assert store.decide(consume) == [10, 20]
+    assert [command.split()[2] for command in server.received("ESCAN")] == ["0", "1"]
+
+
+def test_read_waits_for_a_lagging_replica(store, server):
+    server.script("ESVER", 1)
+    server.script("ESCAN", scan(row(0)), scan(), scan(row(1), row(2)))
+    assert [event.version for event in store.read("cart")] == [0, 1]
+
+
+def test_last_event_of_a_stream_that_grows_during_the_read(store, server):
+    server.script("ESCAN", {"has_more": 1, "events": [row(1)]}, scan(row(0), row(1)))
+    assert [event.version for event in store.read("cart", last=1)] == [0]
+
+
+def test_exception_of_a_decision_is_unchanged(store):
+    with pytest.raises(StopIteration):
+        store.decide(lambda tx: next(iter([])))
+
+
+def test_async_code_is_refused(store):
+    async def decision(tx):
+        tx.append("cart", EVENT)
+
+    with pytest.raises(TypeError, match="AsyncStore"):
+        store.decide(decision)
+    with pytest.raises(TypeError, match="AsyncStore"):
+        Store(redis.asyncio.Redis())
+
+
+def test_finished_transaction_refuses_appends(connect, server):
+    tx = connect(server.url).decide(lambda tx: tx)
+    with pytest.raises(SierraError, match="FINISHED"):
+        tx.append("cart", EVENT)

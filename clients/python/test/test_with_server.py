@@ -1,0 +1,171 @@
+"""Tests against the server at STORE_URL."""
+
+import asyncio
+import hashlib
+import threading
+from decimal import Decimal
+from uuid import uuid4
+
+import pytest
+from sierradb import (
+    AsyncStore,
+    Filter,
+    KeyReusedError,
+    NewEvent,
+    Outcome,
+    SierraError,
+    Store,
+    TrimmedError,
+    WrongVersionError,
+)
+
+EVENT = NewEvent("Added", 1)
+
+
+@pytest.fixture(params=[2, 3], ids=["RESP2", "RESP3"])
+def store(request, url):
+    with Store.connect(url, protocol=request.param, timeout=120) as store:
+        yield store
+
+
+def versions(events):
+    return [event.version for event in events]
+
+
+def test_ranges(store, command, stream):
+    assert store.read(stream, last=1) == []
+    for _ in range(3):
+        store.append(stream, *[EVENT] * 400)
+    for first in (0, 1195, 1200):
+        command("ETRIM", stream, "KEEP", 1200 - first)
+        for after in (-1, 0, 1197, 1199, 5000):
+            remaining = list(range(max(first, after + 1), 1200))
+            assert versions(store.read(stream, after=after)) == remaining
+            for last in (1, 10, 1100):
+                assert versions(store.read(stream, after=after, last=last)) == remaining[-last:]
+
+
+def test_only_the_requested_range_must_be_complete(store, command, stream):
+    def read(**options):
+        return versions(store.decide(lambda tx: tx.read(stream, **options)))
+
+    store.append(stream, *[EVENT] * 4)
+    command("ETRIM", stream, "KEEP", 2)
+    assert read(after=1) == read(last=2) == read(allow_trimmed=True) == [2, 3]
+    for options in ({}, {"after": 0}, {"last": 3}):
+        with pytest.raises(TrimmedError):
+            read(**options)
+
+    command("ETRIM", stream, "ALL")
+    assert store.append(stream, EVENT, EVENT, expected=-1) == 5
+    assert read() == read(last=3) == [4, 5]
+    with pytest.raises(TrimmedError):
+        read(after=3)
+    with pytest.raises(WrongVersionError):
+        store.append(stream, EVENT, EVENT, expected=-1)
+
+
+@pytest.mark.parametrize(
+    ("trim", "appends", "seen"),
+    [("KEEP 9", True, [0, 1, 2]), ("KEEP 1", True, [1, 2]), ("ALL", True, [2]), ("ALL", False, [])],
+)
+def test_change_during_a_decision(store, command, stream, trim, appends, seen):
+    store.append(stream, EVENT, EVENT)
+    attempts = []
+
+    def decision(tx):
+        attempts.append(versions(tx.read(stream, allow_trimmed=True)))
+        if len(attempts) == 1:
+            command("ETRIM", stream, *trim.split())
+            if appends:
+                store.append(stream, EVENT)
+        tx.append(stream, EVENT)
+
+    store.decide(decision)
+    assert attempts == [[0, 1], seen]
+
+
+def test_life_of_a_receipt(connect, url, command, stream):
+    store = connect(url)
+    key = stream + "request"
+
+    def decision(tx):
+        tx.append(stream, EVENT, NewEvent("Added", metadata="own"))
+        return (Decimal("1.50"),)
+
+    assert store.execute(decision, key=key, fingerprint="a", metadata="trace") == Outcome(["1.50"], {stream: 1})
+    assert store.execute(decision, key=key, fingerprint=b"a") == Outcome(["1.50"], {stream: 1}, repeated=True)
+    events, (receipt,) = store.read_many(stream, key)
+    assert [event.meta for event in events] == ["trace", "own"]
+    assert receipt.data == {
+        "fingerprint": hashlib.sha256(b"a").hexdigest(),
+        "result": ["1.50"],
+        "versions": {stream: 1},
+    }
+    with pytest.raises(KeyReusedError):
+        store.execute(decision, key=key, fingerprint="b")
+
+    assert store.erase(key) == 1
+    with pytest.raises(SierraError, match="ERASED"):
+        store.execute(decision, key=key, fingerprint="a")
+    command("ETRIM", key, "KEEP", 0)
+    assert store.execute(decision, key=key).versions == {stream: 3}
+
+
+def test_result_without_events_is_kept(store, stream):
+    store.execute(lambda tx: "declined", key=stream)
+    assert store.execute(lambda tx: "accepted", key=stream) == Outcome("declined", {}, repeated=True)
+
+
+def test_key_needs_the_tag(store, stream):
+    with pytest.raises(SierraError, match="tag"):
+        store.execute(lambda tx: tx.append(stream, EVENT), key=str(uuid4()))
+    assert store.read(stream) == []
+
+
+def test_racing_repetitions_get_one_result(url, stream):
+    async def claim(tx):
+        if await tx.read(stream):
+            raise ValueError("taken")
+        tx.append(stream, EVENT)
+        return uuid4()
+
+    async def main():
+        async with AsyncStore.connect(url, max_connections=4, timeout=120) as store:
+            return await asyncio.gather(*(store.execute(claim, key=stream + "request") for _ in range(20)))
+
+    outcomes = asyncio.run(main())
+    assert len({outcome.result for outcome in outcomes}) == 1
+    assert sum(outcome.repeated for outcome in outcomes) == 19
+
+
+@pytest.mark.parametrize("reads", [True, False])
+def test_repeated_event_id_warns(store, stream, caplog, reads):
+    event = NewEvent("Added", id=uuid4())
+
+    def decision(tx):
+        if reads:
+            tx.read(stream)
+        tx.append(stream, event)
+
+    for warnings in (0, 1):
+        store.decide(decision)
+        assert caplog.text.count("repeated an event id") == warnings
+    assert len(store.read(stream)) == 1
+
+
+def test_stopped_workers_pass_on_their_events(connect, url, stream):
+    store = connect(url)
+    store.append(stream, EVENT, EVENT, EVENT)
+    handled = []
+    stop = threading.Event()
+
+    def handle(event):
+        handled.append(event)
+        stop.set()
+
+    group = uuid4().hex
+    for _ in range(3):
+        stop.clear()
+        store.work(group, None, handle, Filter(prefixes=[stream]), max_deliveries=2, concurrency=2, stop=stop)
+    assert handled == store.read(stream)
