@@ -254,13 +254,13 @@ tests:
       - {series: 'sierradb_group_retrying_streams{job="sierradb", instance="a", group="mails"}', values: "50x18"}
       - {series: 'sierradb_group_retrying_streams{job="sierradb", instance="a", group="billing"}', values: "50-5x10 0x8"}
     alert_rule_test:
-      - {eval_time: 14m, alertname: SierraDBGroupRetriesStalled}
+      - {eval_time: 14m, alertname: SierraDBGroupRetriesPending}
       - eval_time: 16m
-        alertname: SierraDBGroupRetriesStalled
+        alertname: SierraDBGroupRetriesPending
         exp_alerts:
           - exp_labels: {severity: warning, job: sierradb, group: mails}
             exp_annotations:
-              summary: "Consumer group mails has been redelivering streams for 15 minutes"
+              summary: "Consumer group mails has had streams to redeliver for 15 minutes"
               description: "The members are missing, stalled or too slow. ESUBS GROUPS shows the members and the lag."
 
   - name: one group keeps up with a busy store, and one has no members
@@ -278,7 +278,7 @@ tests:
           - exp_labels: {severity: warning, job: sierradb, group: mails}
             exp_annotations:
               summary: "Consumer group mails lags by 900000 events"
-              description: "The lag exceeds five minutes of appends. The members are too slow or too few. ESUBS GROUPS lists them."
+              description: "The lag exceeds five minutes of appends. The members are too slow or too few, or events wait in delayed streams. ESUBS GROUPS lists both."
       - eval_time: 30m
         alertname: SierraDBGroupWithoutMembers
         exp_alerts:
@@ -301,7 +301,7 @@ tests:
           - exp_labels: {severity: warning, job: sierradb, group: mails, member: m-1}
             exp_annotations:
               summary: "Member m-1 of consumer group mails has acknowledged nothing for 10m 0s"
-              description: "The member keeps its events because it is the only member or still sends commands. Restart it."
+              description: "The member keeps its events because it is the only member or still sends commands. Restart it, or lower its COUNT if a page normally takes this long."
       - eval_time: 9m
         alertname: SierraDBGroupMemberTimedOut
         exp_alerts:

@@ -256,7 +256,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Consumer group {{ $labels.group }} lags by {{ $value }} events"
-          description: "The lag exceeds five minutes of appends. The members are too slow or too few. ESUBS GROUPS lists them."
+          description: "The lag exceeds five minutes of appends. The members are too slow or too few, or events wait in delayed streams. ESUBS GROUPS lists both."
 
       - alert: SierraDBGroupWithoutMembers
         expr: max by (job, group) (sierradb_group_members) == 0
@@ -272,7 +272,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Member {{ $labels.member }} of consumer group {{ $labels.group }} has acknowledged nothing for {{ $value | humanizeDuration }}"
-          description: "The member keeps its events because it is the only member or still sends commands. Restart it."
+          description: "The member keeps its events because it is the only member or still sends commands. Restart it, or lower its COUNT if a page normally takes this long."
 
       - alert: SierraDBGroupMemberTimedOut
         expr: time() - max by (job, group, member) (sierradb_group_member_timeout_timestamp_seconds) < 3600
@@ -297,12 +297,12 @@ groups:
           summary: "Consumer group {{ $labels.group }} has had delayed streams for 15 minutes"
           description: "The members keep rejecting events, and the later events of these streams wait. ESUBS GROUPS lists the events."
 
-      - alert: SierraDBGroupRetriesStalled
+      - alert: SierraDBGroupRetriesPending
         expr: max by (job, group) (sierradb_group_retrying_streams) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Consumer group {{ $labels.group }} has been redelivering streams for 15 minutes"
+          summary: "Consumer group {{ $labels.group }} has had streams to redeliver for 15 minutes"
           description: "The members are missing, stalled or too slow. ESUBS GROUPS shows the members and the lag."
 
       - alert: SierraDBWorkersEntriesSetAside

@@ -82,7 +82,7 @@ final class GroupMetrics {
                 all.delayed);
         out.gauges(
                 "group_retrying_streams",
-                "Number of streams that are being redelivered after EGROUP RETRY, EGROUP SKIP"
+                "Number of streams that wait for redelivery after EGROUP RETRY, EGROUP SKIP"
                         + " or a successful retry.",
                 "group",
                 all.retrying);

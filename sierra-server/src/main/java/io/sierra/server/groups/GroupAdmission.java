@@ -1,13 +1,20 @@
 package io.sierra.server.groups;
 
+import io.sierra.cluster.membership.Capability;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.internal.ConsumerGroup;
+import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.NamedMember.Acknowledgement;
 import io.sierra.server.groups.internal.Receipt;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,9 +48,50 @@ record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness, F
         return issuer != null
                 && !liveness.isHere(issuer)
                 && liveness.isUp(issuer)
+                && liveness.isOnNodeWithout(issuer, Capability.RELEASED_EVENTS)
                 && !ack.positionsIn(group)
                         .keySet()
                         .containsAll(group.partitionsToMove(issuer.id()));
+    }
+
+    /** Returns the streams whose retries a joining poll rejects. */
+    List<FailedStream> failedAgain(List<RejectedEvent> rejected) {
+        ConsumerGroup group = stream.group();
+        if (group == null) {
+            return List.of();
+        }
+        return rejected.stream()
+                .filter(each -> !each.request().isRelease())
+                .flatMap(each -> Stream.ofNullable(each.event()))
+                .flatMap(event ->
+                        Stream.ofNullable(
+                                group.partitions()
+                                        .get(event.partitionId())
+                                        .failed()
+                                        .find(event.stream())))
+                .toList();
+    }
+
+    /**
+     * Voids a release, and with it the token, in a partition that has moved to a consumer on
+     * another node. That consumer receives the event anyway, and a restart of the partition would
+     * discard the acknowledgements that the other node has not stored yet.
+     */
+    List<RejectedEvent> voidingLateReleases(
+            List<RejectedEvent> rejected, GroupMember member, ConsumerGroup group) {
+        Member namesake = namesakeOf(member, group);
+        List<RejectedEvent> result = new ArrayList<>();
+        for (RejectedEvent each : rejected) {
+            UUID ownerId = group.partitions().get(each.request().partitionId()).owner();
+            Member owner = ownerId == null ? null : group.memberOf(ownerId);
+            boolean hasMoved = owner != null && !owner.equals(namesake) && !liveness.isHere(owner);
+            result.add(
+                    hasMoved && each.request().isRelease()
+                            ? new RejectedEvent(
+                                    each.request(), /* event= */ null, OptionalLong.empty())
+                            : each);
+        }
+        return result;
     }
 
     /** Returns the stored member of the same polling consumer, or null. */
@@ -110,12 +158,12 @@ record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness, F
         boolean isTimely = issuer != null && liveness.isUp(issuer);
         ConsumerGroup timely =
                 isTimely
-                        ? group.advanced(ack.progressIn(group))
+                        ? group.advanced(ack.progressIn(group, stream.clock().millis()))
                                 .moved(ack.member(), ack.positionsIn(group))
                         : group;
         ConsumerGroup next = timely;
         if (liveness.isRunning(ack.incarnation())) {
-            next = isTimely ? next : next.advanced(ack.progressIn(next));
+            next = isTimely ? next : next.advanced(ack.progressIn(next, stream.clock().millis()));
             for (Receipt receipt :
                     ack.verifiedReceipts(
                             stream.node(), each -> !timely.moved(each).equals(timely))) {

@@ -598,7 +598,7 @@ public final class Groups implements AutoCloseable {
         forEachNearbyWithCounts((status, _) -> visitor.accept(Status.of(status)));
     }
 
-    /** Also passes the numbers of a group's parked and delayed streams. */
+    /** Also passes the numbers of a group's parked, delayed and retried streams. */
     @Internal
     public void forEachNearbyWithCounts(BiConsumer<GroupSummary, GroupReport.Counts> visitor)
             throws IOException {

@@ -263,6 +263,7 @@ final class LocalGroupCoordinator {
         stream.refresh();
         if (member instanceof NamedMember named) {
             admission.awaitHandover(named);
+            named.continueRetries(admission.failedAgain(read));
         }
         List<RejectedEvent> rejected =
                 ReasonWriter.store(read, stream.node(), stream.group(), clock.millis());
@@ -405,7 +406,12 @@ final class LocalGroupCoordinator {
                 next = rejected.isEmpty() ? next : withPositionsOf(local, next);
             }
             Sender sender = group.has(ack.member()) ? Sender.REJOINING : Sender.DEPARTED;
-            next = withRejections(rejected, next, admission.with(ack, next), sender);
+            next =
+                    withRejections(
+                            admission.voidingLateReleases(rejected, member, group),
+                            next,
+                            admission.with(ack, next),
+                            sender);
         }
         Member previous = GroupAdmission.namesakeOf(member, group);
         // A poll with rejections reports on the last page that its consumer has seen. Any later

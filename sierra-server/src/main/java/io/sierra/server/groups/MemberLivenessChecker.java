@@ -2,6 +2,7 @@ package io.sierra.server.groups;
 
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.Node;
+import io.sierra.cluster.membership.Capability;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.info.internal.ClusterNodes;
 import java.lang.management.ManagementFactory;
@@ -62,5 +63,14 @@ final class MemberLivenessChecker {
                         other.index() == member.node()
                                 && other.isUp()
                                 && other.upSinceMillis() == member.nodeStartMillis());
+    }
+
+    /** Returns true if the member's node runs a release that lacks a capability. */
+    boolean isOnNodeWithout(Member member, Capability capability) {
+        ClusterStatus cluster = node.clusterStatus();
+        return cluster != null
+                && cluster.nodes().stream()
+                        .anyMatch(other ->
+                                other.index() == member.node() && !other.release().has(capability));
     }
 }

@@ -10,6 +10,7 @@ import io.sierra.server.groups.internal.StreamCursorFinder;
 import io.sierra.server.internal.ConsumerClock;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.SharedThreads;
 import io.sierra.storage.read.internal.FirstEvent;
 import java.io.IOException;
 import java.util.HashSet;
@@ -19,12 +20,14 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Counts the unacknowledged events that a group's checkpoints have passed, except those of parked
- * streams. A stream that is unreadable, or beyond the limits, counts as one event. One instance
- * serves one listing. Blocks. Not thread-safe.
+ * streams. A stream that is unreadable, in cold storage or beyond the limits, counts as one event.
+ * One instance serves one listing. Blocks. Not thread-safe.
  */
 final class RetryLag {
     private static final int MAX_READ_STREAMS_PER_GROUP = 1_000;
-    private static final long MAX_READ_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** The time for one listing. Each group may use half of the time that remains. */
+    private static final long MAX_READ_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private record Position(long version, long sequence) {}
 
@@ -35,7 +38,7 @@ final class RetryLag {
     /** Partitions that are not tried again, so that an outage costs one timeout for each. */
     private final Set<Integer> unreadable = new HashSet<>();
 
-    private long readNanos;
+    private long remainingNanos = MAX_READ_NANOS;
 
     RetryLag(Node node, EventReader reader, ConsumerClock clock) {
         this.node = node;
@@ -46,13 +49,15 @@ final class RetryLag {
     long of(ConsumerGroup group) {
         long lag = 0;
         int streams = 0;
+        long reservedNanos = remainingNanos / 2;
         for (int id = 0; id < group.partitions().size(); id++) {
             PartitionState partition = group.partitions().get(id);
             for (FailedStream stream : partition.failed().all()) {
                 if (!stream.state().isParked() && stream.sequence() < partition.next()) {
                     streams++;
                     lag +=
-                            streams > MAX_READ_STREAMS_PER_GROUP
+                            (streams > MAX_READ_STREAMS_PER_GROUP
+                                            || remainingNanos <= reservedNanos)
                                     ? 1
                                     : tryCount(id, stream, partition.next());
                 }
@@ -63,21 +68,20 @@ final class RetryLag {
 
     private long tryCount(int partitionId, FailedStream stream, long checkpoint) {
         long watermark = reader.watermark(partitionId);
-        if (readNanos >= MAX_READ_NANOS
-                || watermark < checkpoint
-                || unreadable.contains(partitionId)) {
+        if (watermark < checkpoint || unreadable.contains(partitionId)) {
             return 1;
         }
         long startNanos = clock.nanoTime();
         try {
-            return count(
-                    new StreamCursorFinder(node, reader, partitionId, stream, watermark),
-                    checkpoint);
+            var finder = new StreamCursorFinder(node, reader, partitionId, stream, watermark);
+            return SharedThreads.call(() -> count(finder, checkpoint));
+        } catch (SharedThreads.InArchiveException _) {
+            return 1;
         } catch (IOException _) {
             unreadable.add(partitionId);
             return 1;
         } finally {
-            readNanos += clock.nanoTime() - startNanos;
+            remainingNanos -= clock.nanoTime() - startNanos;
         }
     }
 

@@ -194,7 +194,7 @@ final class MaintenanceStatusTest {
             RealCluster.await("it is given out", () -> metrics().contains(metric + "0.0"));
             assertThat(metrics()).contains("group_retrying_streams{group=\"" + GROUP + "\"} 1.0");
             browser.click(".refresh");
-            browser.await("[aria-label=Summary]", "1 stream being redelivered.");
+            browser.await("[aria-label=Summary]", "1 stream waiting for redelivery.");
             browser.await(".empty", "No streams are parked or delayed");
 
             parkStream(metric);

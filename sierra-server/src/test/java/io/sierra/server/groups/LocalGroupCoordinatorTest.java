@@ -19,6 +19,7 @@ import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.PartitionFailures;
 import io.sierra.server.groups.internal.PartitionState;
 import io.sierra.server.groups.internal.Receipt;
+import io.sierra.server.groups.internal.Rejection;
 import io.sierra.server.groups.internal.StreamProgress;
 import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.internal.StateBudget;
@@ -37,6 +38,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -167,6 +169,11 @@ final class LocalGroupCoordinatorTest {
     private GroupStateStream stream() {
         return new GroupStateStream(
                 node, GroupStateStream.idOf("g"), new GroupCache(), ConsumerClock.SYSTEM);
+    }
+
+    private GroupAdmission admissionOf(GroupStateStream stream) {
+        var liveness = new MemberLivenessChecker(node);
+        return new GroupAdmission(stream, liveness, new FilterTrial(stream, liveness));
     }
 
     private ConsumerGroup state() throws IOException {
@@ -468,13 +475,36 @@ final class LocalGroupCoordinatorTest {
         }
         ManualClock time = new ManualClock();
         var stream = new GroupStateStream(node, GroupStateStream.idOf("g"), new GroupCache(), time);
-        var liveness = new MemberLivenessChecker(node);
         stream.refresh();
 
-        new GroupAdmission(stream, liveness, new FilterTrial(stream, liveness))
-                .awaitHandover(new Successor());
+        admissionOf(stream).awaitHandover(new Successor());
 
         assertThat(Duration.ofNanos(time.nanoTime())).hasMillis(waitMillis);
+    }
+
+    @Test
+    void lateRelease_doesNotRestartThePartitionOfAConsumerOnAnotherNode() {
+        cluster = new ClusterStatusFixture().status();
+        var remote = new Group.Member(new UUID(1, 1), "b", 1, ClusterStatusFixture.START_MILLIS);
+        PartitionState partition = new PartitionState(0, remote.id(), PartitionFailures.NONE);
+        ConsumerGroup before = new ConsumerGroup(ALL, 0, List.of(remote), List.of(partition));
+        var release =
+                new RejectedEvent(
+                        new Rejection(0, 3, "", Rejection.RELEASE),
+                        new Unacknowledged.Event(0, 3, "s", 0),
+                        OptionalLong.empty());
+        List<RejectedEvent> events =
+                admissionOf(stream())
+                        .voidingLateReleases(List.of(release), new Successor(), before);
+        var applier =
+                new RejectionApplier(
+                        before,
+                        before.moved(new Receipt(0, 7, 0)),
+                        /* backoffMillis= */ 0,
+                        /* capacity= */ 9,
+                        /* nowMillis= */ 1);
+
+        assertThat(applier.apply(events, RejectionApplier.Sender.REJOINING)).isEqualTo(before);
     }
 
     @ParameterizedTest

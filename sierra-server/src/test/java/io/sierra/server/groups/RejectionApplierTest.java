@@ -227,7 +227,12 @@ final class RejectionApplierTest {
         var progress = StreamProgress.of(0, stream(sequence), sequence + 1, 1);
         var retry =
                 new RetriedEvent(
-                        sequence, 0, progress, /* isProbe= */ true, /* isSuspect= */ false);
+                        sequence,
+                        0,
+                        progress,
+                        /* isProbe= */ true,
+                        /* isSuspect= */ false,
+                        /* hasPriority= */ true);
         group =
                 group.suspecting(
                         retry, /* isSole= */ true, NOW_MILLIS, Groups.DEFAULT_BACKOFF_MILLIS);

@@ -6,6 +6,8 @@ import io.sierra.cluster.Node;
 import io.sierra.protocol.internal.EventHash;
 import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.FailedStream.State;
+import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.Receipt;
 import io.sierra.server.groups.internal.StreamProgress;
@@ -17,10 +19,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
@@ -65,6 +69,8 @@ record GroupToken(
     private static final int HEADER_BYTES = 1 + Integer.BYTES + 4 * Long.BYTES;
     private static final int CHECKPOINT_BYTES = Character.BYTES + Long.BYTES + Integer.BYTES;
     private static final String MALFORMED = "is truncated, altered or not from EFEED GROUP";
+    private static final List<State> DELIVERY_ORDER =
+            List.of(State.RELEASED, State.RESUMING, State.RETRYING, State.DELAYED);
 
     /** A position, the low bits of its parking epoch, and what a late acknowledgement needs. */
     record Checkpoint(int partitionId, long next, int round, long parking, int hash) {}
@@ -86,7 +92,7 @@ record GroupToken(
     }
 
     @Override
-    public List<StreamProgress> progressIn(ConsumerGroup group) {
+    public List<StreamProgress> progressIn(ConsumerGroup group, long nowMillis) {
         Map<Integer, Map<Long, StreamCursor>> byPartition = new HashMap<>();
         streams.forEach(each ->
                 byPartition
@@ -95,15 +101,31 @@ record GroupToken(
         byPartition.keySet().removeIf(id -> id >= group.partitions().size());
         List<StreamProgress> found = new ArrayList<>();
         byPartition.forEach((id, tickets) -> {
-            for (FailedStream stream : group.partitions().get(id).failures().failed().all()) {
-                StreamCursor known =
-                        tickets.get(FailedStream.ticketOf(stream.id(), stream.epoch()));
-                if (known != null) {
-                    found.add(StreamProgress.of(id, stream, known.next(), known.version()));
-                }
+            FailedStreams failed = group.partitions().get(id).failed();
+            // A page's streams are among the first due streams, unless the token is outdated.
+            for (State state : DELIVERY_ORDER) {
+                takeMatches(failed.due(state, nowMillis), tickets, found);
             }
+            takeMatches(failed.all().stream(), tickets, found);
         });
         return found;
+    }
+
+    /** Adds the progress of the streams that have one of the tickets, and removes these tickets. */
+    private static void takeMatches(
+            Stream<FailedStream> candidates,
+            Map<Long, StreamCursor> tickets,
+            List<StreamProgress> found) {
+        Iterator<FailedStream> rest = candidates.iterator();
+        while (!tickets.isEmpty() && rest.hasNext()) {
+            FailedStream stream = rest.next();
+            StreamCursor known = tickets.remove(FailedStream.ticketOf(stream.id(), stream.epoch()));
+            if (known != null) {
+                found.add(
+                        StreamProgress.of(
+                                known.partitionId(), stream, known.next(), known.version()));
+            }
+        }
     }
 
     static int scopeOf(MemberKey key, int filterHash) {

@@ -17,6 +17,7 @@ import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.groups.Unacknowledged;
 import io.sierra.server.groups.internal.ConsumerGroup;
+import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.PartitionState;
@@ -81,6 +82,8 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     private long cursor;
     private int lastPageEvents;
     private int lastPageRetries;
+
+    /** The partitions that the last page has read. The token also has the revoked partitions. */
     private Set<Integer> lastPagePartitions = Set.of();
 
     /** The most retries in the current poll's page. */
@@ -121,9 +124,8 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         this.rejections = arguments.rejections();
         this.poller = poller;
         if (inherited != null && inherited.pace().window() > 0) {
-            // In a token of release 0.7.0, the window can be more than twice the page's retries.
+            // Release 0.7.0 can pass on a window that earlier pages have grown.
             retryLimit = RetryWindow.limitAfter(inherited.streams().size());
-            tracker.inheritRetryWindow(rejections.isEmpty() ? inherited.pace().window() : 1);
             isRetryTurn = inherited.pace().isRetryTurn();
         }
     }
@@ -321,6 +323,16 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     @Override
     public List<Rejection> rejections() {
         return rejections;
+    }
+
+    @Override
+    public void continueRetries(List<FailedStream> failedAgain) {
+        int window = inherited == null || !failedAgain.isEmpty() ? 1 : inherited.pace().window();
+        // A token does not say whose turn it is, so a random bit of the id decides.
+        boolean startsWithLongestDue =
+                failedAgain.stream().anyMatch(FailedStream::hasPriority)
+                        && (id.getLeastSignificantBits() & 1) == 0;
+        tracker.inheritRetryWindow(Math.max(1, window), startsWithLongestDue);
     }
 
     @Override

@@ -129,7 +129,10 @@ final class FailedStreamReader {
     private boolean tryChoose(EventView event) {
         boolean isSuspect = next < stream.attempts().suspectsEnd();
         StreamProgress progress = progressAt(next + 1, version + 1);
-        if (!batch.tryAdd(event, new RetriedEvent(next, version, progress, isProbe(), isSuspect))) {
+        if (!batch.tryAdd(
+                event,
+                new RetriedEvent(
+                        next, version, progress, isProbe(), isSuspect, stream.hasPriority()))) {
             return false;
         }
         next++;

@@ -214,11 +214,10 @@ public final class InFlightTracker {
         add(cursor, partitionId, sequence).next = sequence + 1;
     }
 
-    /**
-     * Continues with the retry window of a predecessor. Call before other threads see the tracker.
-     */
-    public void inheritRetryWindow(int events) {
+    /** Continues with the retry window of a predecessor. Call before the first assignment. */
+    public void inheritRetryWindow(int events, boolean startsWithLongestDue) {
         retryWindow.restartAt(events);
+        retryWindow.takeTurn(startsWithLongestDue);
     }
 
     /** Returns the retries that may start now. */

@@ -12,6 +12,8 @@ import java.util.Map;
  * @param idleProbes the most failed events to retry otherwise
  * @param hasResuming true if a stream has overcome its failure, and is still behind its partition
  * @param hadProbe false if the last batch had no failed event, so that such events now come first
+ * @param startsWithLongestDue true if one stream precedes the first retries, so that a steady flow
+ *     of new failures starves no stream
  */
 public record RetryOffer(
         Map<Integer, Partition> partitions,
@@ -19,8 +21,9 @@ public record RetryOffer(
         int probes,
         int idleProbes,
         boolean hasResuming,
-        boolean hadProbe) {
-    static final RetryOffer NONE = new RetryOffer(Map.of(), 0, 0, 0, false, false);
+        boolean hadProbe,
+        boolean startsWithLongestDue) {
+    static final RetryOffer NONE = new RetryOffer(Map.of(), 0, 0, 0, false, false, false);
 
     /** A partition's streams, and the sequence from which its reader has withheld no event. */
     public record Partition(FailedStreams streams, long end) {}
@@ -54,7 +57,8 @@ public record RetryOffer(
                 Math.min(probes, limit),
                 Math.min(idleProbes, limit),
                 hasResuming,
-                hadProbe);
+                hadProbe,
+                startsWithLongestDue);
     }
 
     /** Returns the part of a page or a window that new events must leave to the retries. */

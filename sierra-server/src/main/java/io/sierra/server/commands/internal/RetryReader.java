@@ -69,7 +69,11 @@ public final class RetryReader {
     /** A stream, or with an empty id a whole partition. */
     record Source(int partitionId, String stream) {}
 
-    private record Head(int partitionId, FailedStreams all, FailedStream stream) {}
+    private record Head(int partitionId, FailedStreams all, FailedStream stream) {
+        boolean isAt(@Nullable Head other) {
+            return other != null && partitionId == other.partitionId && stream.equals(other.stream);
+        }
+    }
 
     private final Node node;
     private final EventReader reader;
@@ -80,6 +84,9 @@ public final class RetryReader {
 
     /** When to try each unreadable source again. Shared by the batches of a member. */
     private final Map<Source, Long> unreadable;
+
+    /** The stream that this batch has read out of order, if any. */
+    private @Nullable Head longestDue;
 
     RetryReader(
             Node node,
@@ -110,6 +117,11 @@ public final class RetryReader {
             readStreams(headsOf(State.RESUMING), _ -> maxEvents - reserved, ends);
         }
         long resumed = batch.size();
+        if (offer.startsWithLongestDue()
+                && resumed < maxEvents
+                && offer.probesAt(load, /* hasPriority= */ true) > 0) {
+            readLongestDue(ends);
+        }
         readStreams(
                 headsOf(State.RETRYING, State.DELAYED),
                 stream -> Math.min(maxEvents, resumed + offer.probesAt(load, stream.hasPriority())),
@@ -126,6 +138,27 @@ public final class RetryReader {
         unreadable.values().removeIf(millis -> millis <= offer.nowMillis());
         readStreams(headsOf(State.RELEASED), _ -> maxEvents, ends);
         return batch.build();
+    }
+
+    private void readLongestDue(IntToLongFunction ends) throws SharedThreads.InArchiveException {
+        Queue<Head> heads =
+                new PriorityQueue<>(Comparator.comparingLong(head -> head.stream.dueMillis()));
+        offer.partitions()
+                .forEach((id, partition) -> {
+                    if (isReadable(id, ends.applyAsLong(id))) {
+                        FailedStreams streams = partition.streams();
+                        enqueue(heads, id, streams, streams.longestDue(offer.nowMillis()));
+                    }
+                });
+        Head head = heads.peek();
+        if (head != null && !batch.isFull()) {
+            longestDue = head;
+            readStream(
+                    head.partitionId,
+                    head.stream,
+                    ends.applyAsLong(head.partitionId),
+                    /* maxEvents= */ 1);
+        }
     }
 
     /** Returns each partition's first due stream in each of some states. */
@@ -162,10 +195,12 @@ public final class RetryReader {
             }
             int id = head.partitionId;
             long end = ends.applyAsLong(id);
-            if (isUnreadable(id, "") || reader.watermark(id) < end) {
+            if (!isReadable(id, end)) {
                 batch.onRemainingWork();
             } else {
-                readStream(id, head.stream, end, room);
+                if (!head.isAt(longestDue)) {
+                    readStream(id, head.stream, end, room);
+                }
                 enqueue(heads, id, head.all, head.all.nextDue(head.stream, offer.nowMillis()));
             }
         }
@@ -186,6 +221,10 @@ public final class RetryReader {
         } catch (IOException e) {
             markUnreadable(partitionId, stream.id(), e);
         }
+    }
+
+    private boolean isReadable(int partitionId, long end) {
+        return !isUnreadable(partitionId, "") && reader.watermark(partitionId) >= end;
     }
 
     private boolean isUnreadable(int partitionId, String stream) {

@@ -32,6 +32,7 @@ final class RetryTracker {
     private int attempts;
     private int successes;
     private boolean hasFailure;
+    private boolean hasFirstRetryFailed;
 
     RetryTracker(RetryWindow window, ConsumerClock clock) {
         this.clock = clock;
@@ -81,6 +82,7 @@ final class RetryTracker {
         if (event != null) {
             boolean isReleased = rejection != null && rejection.isRelease();
             hasFailure |= rejection != null && !isReleased;
+            hasFirstRetryFailed |= event.hasPriority() && rejection != null && !isReleased;
             attempts += event.isProbe() && !isReleased ? 1 : 0;
             successes += event.isProbe() && rejection == null ? 1 : 0;
             if (sent.isEmpty()) {
@@ -88,6 +90,8 @@ final class RetryTracker {
                 attempts = 0;
                 successes = 0;
                 hasFailure = false;
+                window.takeTurn(hasFirstRetryFailed);
+                hasFirstRetryFailed = false;
             }
         }
         return event;
@@ -95,7 +99,7 @@ final class RetryTracker {
 
     RetryOffer offer(Collection<PartitionProgress> reading) {
         if (reading.stream().allMatch(each -> each.redelivery.failed().isEmpty())) {
-            window.restartAt(1);
+            window.reset();
             return RetryOffer.NONE;
         }
         if (!sent.isEmpty() || isRejecting()) {
@@ -121,7 +125,7 @@ final class RetryTracker {
             hasResuming |= resumes;
         }
         if (!hasProbes) {
-            window.restartAt(1);
+            window.reset();
         }
         if (reading.stream().mapToInt(each -> each.unstored.size()).sum() > MAX_UNSTORED_STREAMS) {
             return new RetryOffer(
@@ -130,7 +134,8 @@ final class RetryTracker {
                     /* probes= */ 0,
                     /* idleProbes= */ 0,
                     /* hasResuming= */ false,
-                    hadProbe);
+                    hadProbe,
+                    /* startsWithLongestDue= */ false);
         }
         return new RetryOffer(
                 due,
@@ -138,6 +143,7 @@ final class RetryTracker {
                 hasProbes ? window.besideNewEvents(clock.nanoTime()) : 0,
                 hasProbes ? window.whileIdle() : 0,
                 hasResuming,
-                hadProbe);
+                hadProbe,
+                window.startsWithLongestDue());
     }
 }

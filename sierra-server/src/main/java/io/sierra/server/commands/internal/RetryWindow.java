@@ -17,7 +17,10 @@ public final class RetryWindow {
     /** The window while new events wait, which never exceeds {@link #limit}. */
     private int size = 1;
 
+    /** Twice the previous batch, which also bounds an idle member. */
     private int limit = 1;
+
+    private boolean startsWithLongestDue;
     private long pausedUntilNanos;
     private long nanosPerFailure = IDLE_BATCH_NANOS;
 
@@ -36,6 +39,21 @@ public final class RetryWindow {
 
     int whileIdle() {
         return Math.clamp(IDLE_BATCH_NANOS / nanosPerFailure, size, limit);
+    }
+
+    /** See {@link RetryOffer#startsWithLongestDue}. */
+    boolean startsWithLongestDue() {
+        return startsWithLongestDue;
+    }
+
+    /** Lets failing first retries alternate with the stream that has been due the longest. */
+    void takeTurn(boolean hasFirstRetryFailed) {
+        startsWithLongestDue = hasFirstRetryFailed && !startsWithLongestDue;
+    }
+
+    void reset() {
+        restartAt(1);
+        startsWithLongestDue = false;
     }
 
     void restartAt(int events) {

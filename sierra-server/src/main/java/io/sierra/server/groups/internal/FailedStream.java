@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param version the stream version at the cursor, or a lower version
  * @param sequence the partition sequence from which the stream's events are unacknowledged
  * @param epoch grows with each rejection, which voids the acknowledgements in flight
- * @param dueMillis the end of the latest delay, which orders the streams of one state
+ * @param dueMillis the end of the latest delay or the time of a requested retry, which orders the
+ *     streams of one state
  */
 public record FailedStream(
         String id,
@@ -144,9 +145,12 @@ public record FailedStream(
                 state.isParked() ? attempts.restartedAt(sequence) : attempts);
     }
 
-    /** Ends the wait at an operator's request, ahead of the retries that are already due. */
+    /**
+     * Ends the wait at an operator's request, ahead of the retries that are already due. A first
+     * retry stays ahead of the other streams of the same request.
+     */
     public FailedStream retriedAt(long nowMillis) {
-        return to(State.RETRYING, nowMillis, retried().attempts);
+        return to(State.RETRYING, hasPriority() ? nowMillis + 1 : nowMillis, retried().attempts);
     }
 
     /** Returns true if the next delivery is the event's first retry, or has been requested. */

@@ -117,6 +117,29 @@ public final class FailedStreams {
                 : null;
     }
 
+    /** Returns the due streams of a state, in {@link #RETRY_ORDER}. */
+    public Stream<FailedStream> due(State state, long nowMillis) {
+        FailedStream first = firstDue(state, nowMillis);
+        return first == null
+                ? Stream.empty()
+                : in(state).tailSet(first).stream().takeWhile(each -> rankOf(each) <= nowMillis);
+    }
+
+    /** Returns the stream whose failed event has been due for the longest time, or null. */
+    public @Nullable FailedStream longestDue(long nowMillis) {
+        // The earliest due times have the ranks next to zero.
+        return Stream.of(State.DELAYED, State.RETRYING)
+                .map(state -> bound(state, /* rank= */ 0))
+                .flatMap(zero ->
+                        Stream.concat(
+                                        Stream.ofNullable(queue.lower(zero)),
+                                        Stream.ofNullable(queue.higher(zero)))
+                                .filter(each -> each.state() == zero.state()))
+                .filter(each -> each.dueMillis() <= nowMillis)
+                .min(Comparator.comparingLong(FailedStream::dueMillis))
+                .orElse(null);
+    }
+
     /** The due streams form one range, with the ranks from {@code ~now} to {@code now}. */
     private static long rankOf(FailedStream stream) {
         return stream.hasPriority() ? ~stream.dueMillis() : stream.dueMillis();

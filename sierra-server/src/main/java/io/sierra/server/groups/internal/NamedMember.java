@@ -45,6 +45,9 @@ public interface NamedMember extends GroupMember {
         return List.of();
     }
 
+    /** Takes over the retry window, given the streams whose retries the joining request rejects. */
+    default void continueRetries(List<FailedStream> failedAgain) {}
+
     /** Returns this member's progress; empty if the member is in another generation. */
     List<Receipt> receipts(long generation);
 
@@ -66,7 +69,7 @@ public interface NamedMember extends GroupMember {
         Map<Integer, Long> positionsIn(ConsumerGroup group);
 
         /** Returns what the token acknowledges in the group's failed streams. */
-        default List<StreamProgress> progressIn(ConsumerGroup group) {
+        default List<StreamProgress> progressIn(ConsumerGroup group, long nowMillis) {
             return List.of();
         }
 

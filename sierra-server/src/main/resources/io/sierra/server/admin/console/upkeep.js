@@ -209,7 +209,7 @@ export function troublesOf({members, unreadable, last_timeout: timeout, parked_s
             && `${text(timeout.client)} timed out ${since(timeout.time)} ago, and its partitions were reassigned.`,
         parked > 0 && `${counted(parked, 'stream')} parked.`,
         delayed > 0 && `${counted(delayed, 'stream')} delayed.`,
-        retrying > 0 && `${counted(retrying, 'stream')} being redelivered.`,
+        retrying > 0 && `${counted(retrying, 'stream')} waiting for redelivery.`,
         pauses.some((one) => !one.next_attempt) && 'The group is at its limit of parked and delayed streams, and delivers only retries.',
         ...pauses.filter((one) => one.next_attempt).map(({member, stream_id: stream, partition_id: partition, next_attempt: end}) =>
             `${text(member ?? '') || 'Delivery'} is paused until ${clock(end)} by ${stream ? `stream ${text(stream)}` : `partition ${partition}`}.`),

@@ -130,7 +130,7 @@ final class GroupRetryTest {
     void firstRetry_overtakesTheStreamsThatKeepFailing() throws IOException {
         appendStreams("bad", 20);
         Page page = a.poll(client);
-        for (long retries = 0; retries < 20; retries += retriesIn(page)) {
+        for (long retries = 0; retries < 150; retries += retriesIn(page)) {
             page = reject(page, 100, "down", "DELAY", 0);
         }
         client.append("bad-once", "E");
@@ -138,6 +138,44 @@ final class GroupRetryTest {
         assertThat(page.streams()).contains("bad-once");
 
         assertThat(reject(page, 1, "down", "DELAY", 0).streams()).containsExactly("bad-once");
+    }
+
+    @Test
+    void steadyFlowOfNewFailures_starvesNoLaterRetry() throws IOException {
+        client.append("bad-old", "E");
+        Page page = reject(a.poll(client), 9, "down", "DELAY", 0);
+        List<String> streams = new ArrayList<>();
+        for (int i = 0; i < 12; i++) {
+            appendStreams("bad" + i + "-", 2);
+            page = reject(page, 4, "down", "DELAY", 0);
+            if (i > 0) {
+                streams.addAll(page.streams());
+            }
+        }
+        assertThat(streams).contains("bad-old");
+    }
+
+    @Test
+    void newMembership_keepsTheWindow_ifOnlyNewEventsFail() throws IOException {
+        appendStreams("bad", 20);
+        Page page = a.poll(client);
+        client.append("new0", "E");
+        page = reject(page, 100, "down", "DELAY", 0);
+        for (int version = 1; version <= 3; version++) {
+            JsonNode event = page.events().getFirst();
+            client.append("new" + version, "E");
+            page =
+                    a.poll(
+                            client,
+                            "FILTERVERSION",
+                            version,
+                            "REJECT",
+                            event.get("partition_id"),
+                            event.get("partition_sequence"),
+                            "bug",
+                            "PARK");
+            assertThat(retriesIn(page)).isEqualTo(1L << version);
+        }
     }
 
     @Test

@@ -48,6 +48,7 @@ final class RetryReaderTest {
     private FailedStreams streams = FailedStreams.NONE;
     private EventFilter filter = _ -> true;
     private RetryReader.Sink sink = (_, _) -> true;
+    private boolean startsWithLongestDue;
     private long end = LOG.size();
 
     @BeforeAll
@@ -91,7 +92,8 @@ final class RetryReaderTest {
                         /* probes= */ 1,
                         /* idleProbes= */ 9,
                         /* hasResuming= */ true,
-                        /* hadProbe= */ false);
+                        /* hadProbe= */ false,
+                        startsWithLongestDue);
         return new RetryReader(node, filter, offer, sink, new HashMap<>(), new ManualClock())
                 .read(maxEvents, load, _ -> end);
     }
@@ -122,6 +124,23 @@ final class RetryReaderTest {
         add(delayed("d", 7, 999).retriedAt(NOW_MILLIS + 1));
 
         assertThat(streamsAt(Load.IDLE)).containsExactly("d", "c", "b", "a");
+    }
+
+    @Test
+    void retryOfAllStreams_keepsAFirstRetryAhead() throws IOException {
+        add(delayed("a", 7, 999).retriedAt(20), delayed("b", 1, 999).retriedAt(20));
+
+        assertThat(streamsAt(Load.IDLE)).containsExactly("b", "a");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void longestDueStream_comesFirstInItsTurn_andOnlyOnce(int rejections) throws IOException {
+        add(delayed("a", rejections, 10), delayed("b", 2, 20), delayed("c", 1, 30));
+        startsWithLongestDue = true;
+
+        assertThat(streamsAt(Load.IDLE)).containsExactly("a", "c", "b");
+        assertThat(streamsAt(Load.BACKLOG)).containsExactly("a");
     }
 
     @Test
