@@ -59,6 +59,10 @@ export class Poller<E extends NewEvent> {
       return (await until(timeout, send(connection, [["EFEED", ...words, ...this.filter]])))[0];
     } catch (error) {
       if (connection === this.connection) this.close();
+      const isRelease = (i: number): boolean => words[i] === "RELEASE" && words[i - 4] === "REJECT";
+      if (String(error).includes("RELEASE") && words.some((_, i) => isRelease(i))) {
+        return this.call(words.flatMap((word, i) => (isRelease(i) ? ["DELAY", 1] : [word])));
+      }
       throw error;
     }
   }
@@ -104,8 +108,11 @@ export class Poller<E extends NewEvent> {
     for (const event of events) {
       const stream = `${event.partition} ${event.stream}`;
       if (rejections.has(stream)) continue;
+      if (this.signal.aborted) {
+        rejections.set(stream, ["REJECT", event.partition, event.sequence, "the worker has stopped", "RELEASE"]);
+        continue;
+      }
       try {
-        this.signal.throwIfAborted();
         await handler(event);
       } catch (error) {
         const words: Command = ["REJECT", event.partition, event.sequence, String(error).slice(0, 256)];
