@@ -1,69 +1,120 @@
-// Seat reservations: a rule across entities, a payment deadline, a SQLite read model and a worker.
-import { DatabaseSync } from "node:sqlite";
-import { createClient } from "redis";
-import { type Event, Store, type Transaction } from "sierradb";
+// An account service with request keys, ETags, a read model and a concurrent worker.
+import { once } from "node:events";
+import { createServer, type IncomingMessage } from "node:http";
+import { json } from "node:stream/consumers";
+import { DiskFullError, type Event, KeyReusedError, RetryTimeoutError, Store } from "sierradb";
 
-const url = process.env.STORE_URL ?? "redis://127.0.0.1:9090";
-const redis = await createClient({ url }).connect();
-const store = new Store<Booking>(redis);
+type Movement = { name: "Deposited" | "Withdrawn"; data: { amount: number } };
+type Answer = { status: number; body: object; version?: bigint };
 
-type Booking = { name: "SeatChosen" | "SeatReserved" | "SeatPaid" | "SeatExpired"; data: string };
+class HttpError extends Error {
+  readonly status: number;
 
-async function holder(tx: Transaction<Booking>, seat: string): Promise<string | undefined> {
-  const last = (await tx.read(seat)).at(-1);
-  return last?.name === "SeatExpired" ? undefined : last?.data;
-}
-
-function reserve(seat: string, customer: string, dueMs: number): Promise<string> {
-  return store.decide(async (tx) => {
-    if (await holder(tx, seat)) return "seat taken";
-    const chosen = (await tx.read(customer)).at(-1)?.data;
-    if (chosen && (await holder(tx, chosen)) === customer) return "one seat per customer";
-    tx.append(customer, { name: "SeatChosen", data: seat });
-    tx.append(seat, { name: "SeatReserved", data: customer });
-    tx.setDeadline(seat, dueMs, { name: "SeatExpired", data: customer });
-    return "reserved";
-  });
-}
-
-function pay(seat: string, customer: string): Promise<string> {
-  return store.decide(async (tx) => {
-    if ((await holder(tx, seat)) !== customer) return "no reservation";
-    tx.append(seat, { name: "SeatPaid", data: customer }); // cancels the deadline
-    return "paid";
-  });
-}
-
-function notify(event: Event<Booking>): void {
-  console.log(event.data, "lost", event.stream);
-  stop.abort(); // a service would keep working
-}
-
-async function project(db: DatabaseSync): Promise<void> {
-  const save = db.prepare("REPLACE INTO seats VALUES (?, ?)");
-  const { token } = db.prepare("SELECT token FROM checkpoint").get() as { token: string };
-  for await (const page of store.follow(token, { prefixes: ["seat-"] })) {
-    db.exec("BEGIN");
-    for (const event of page.events) save.run(event.stream, event.name);
-    db.prepare("UPDATE checkpoint SET token = ?").run(page.token);
-    db.exec("COMMIT");
-    if (page.caughtUp) return;
+  constructor(status: number, message: string) {
+    super(message);
+    this.status = status;
   }
 }
 
-console.log(await reserve("seat-1:{gala}", "ada:{gala}", 900_000));
-console.log(await reserve("seat-1:{gala}", "bob:{gala}", 900_000));
-console.log(await reserve("seat-2:{gala}", "ada:{gala}", 900_000));
-console.log(await reserve("seat-2:{gala}", "bob:{gala}", 100));
-console.log(await pay("seat-1:{gala}", "ada:{gala}"));
+const urls = (process.env.STORE_URL ?? "redis://127.0.0.1:9090").split(",");
+const store = await Store.connect<Movement>(urls);
+const balances = new Map<string, number>();
 
-const stop = new AbortController();
-await store.work("notices", "worker-1", notify, { names: ["SeatExpired"], signal: stop.signal });
+const streamOf = (id: string) => `account:{${id}}`;
+const idOf = (stream: string) => stream.slice("account:{".length, -1);
+const versionOf = (events: Event<Movement>[]) => events.at(-1)?.version ?? -1n;
 
-const db = new DatabaseSync("seats.db");
-db.exec(`
-  CREATE TABLE IF NOT EXISTS seats (seat TEXT PRIMARY KEY, state TEXT);
-  CREATE TABLE IF NOT EXISTS checkpoint AS SELECT '' AS token`);
-await project(db);
-for (const row of db.prepare("SELECT seat, state FROM seats ORDER BY seat").all()) console.log(row.seat, row.state);
-await redis.close();
+function evolve(balance: number, event: Movement | Event<Movement>): number {
+  if (event.name === "Deposited") return balance + event.data.amount;
+  if (event.name === "Withdrawn") return balance - event.data.amount;
+  return balance;
+}
+
+async function move(id: string, movement: Movement, key: string, etag?: string): Promise<Answer> {
+  const account = streamOf(id);
+  const { result, versions } = await store.execute(
+    async (tx) => {
+      const events = await tx.read(account);
+      if (etag && etag !== `"${versionOf(events)}"`) throw new HttpError(412, "stale ETag");
+      const balance = [...events, movement].reduce(evolve, 0);
+      if (balance < 0) throw new HttpError(409, "insufficient funds");
+      tx.append(account, movement);
+      return { balance };
+    },
+    { key: `request:{${id}}:${key}`, fingerprint: `${movement.name} ${movement.data.amount}` },
+  );
+  return { status: 200, body: result, version: versions[account] };
+}
+
+async function show(id: string): Promise<Answer> {
+  const events = await store.read(streamOf(id));
+  return { status: 200, body: { balance: events.reduce(evolve, 0) }, version: versionOf(events) };
+}
+
+async function project(): Promise<void> {
+  for await (const page of store.follow("", { name: "balances", prefixes: ["account:"] })) {
+    for (const event of page.events) {
+      const id = idOf(event.stream);
+      balances.set(id, evolve(balances.get(id) ?? 0, event));
+    }
+  }
+}
+
+function notify(event: Event<Movement>): void {
+  console.log(`notified ${event.stream} ${event.version}`);
+}
+
+async function route(request: IncomingMessage): Promise<Answer> {
+  const { method, url = "", headers } = request;
+  if (method === "GET" && url === "/balances") {
+    return { status: 200, body: Object.fromEntries(balances) };
+  }
+  const match = /^\/accounts\/([^/?]+)(?:\/(deposits|withdrawals))?$/.exec(url);
+  if (!match) throw new HttpError(404, "not found");
+  const [, encodedId, action] = match;
+  const id = identifier("the account id", decodeURIComponent(encodedId));
+  if (method !== (action ? "POST" : "GET")) throw new HttpError(405, "method not allowed");
+  if (!action) return show(id);
+
+  const key = identifier("Idempotency-Key", headers["idempotency-key"]);
+  const name = action === "deposits" ? "Deposited" : "Withdrawn";
+  return move(id, { name, data: { amount: await amountOf(request) } }, key, headers["if-match"]);
+}
+
+function identifier(what: string, text: unknown): string {
+  if (typeof text === "string" && /^[^{}\0]+$/.test(text) && Buffer.byteLength(text) <= 100) {
+    return text;
+  }
+  throw new HttpError(400, `${what} must have 1 to 100 bytes, and no braces`);
+}
+
+async function amountOf(request: IncomingMessage): Promise<number> {
+  const body = (await json(request).catch(() => null)) as { amount?: unknown } | null;
+  const amount = body?.amount;
+  if (typeof amount === "number" && Number.isSafeInteger(amount) && amount > 0) return amount;
+  throw new HttpError(400, "amount must be a positive integer");
+}
+
+function failure(error: unknown): Answer {
+  if (error instanceof HttpError) return { status: error.status, body: { error: error.message } };
+  if (error instanceof URIError) return { status: 400, body: { error: "malformed URL" } };
+  if (error instanceof KeyReusedError) return { status: 422, body: { error: "key reused" } };
+  console.error(error);
+  const isUnavailable = error instanceof RetryTimeoutError || error instanceof DiskFullError;
+  return { status: isUnavailable ? 503 : 500, body: { error: "the request has failed" } };
+}
+
+const server = createServer(async (request, response) => {
+  const { status, body, version } = await route(request).catch(failure);
+  if (version !== undefined) response.setHeader("ETag", `"${version}"`);
+  if (!server.listening) response.setHeader("Connection", "close");
+  response.writeHead(status, { "Content-Type": "application/json" }).end(JSON.stringify(body));
+});
+server.listen(Number(process.env.PORT ?? 8000), "127.0.0.1");
+process.once("SIGTERM", () => server.close()).once("SIGINT", () => server.close());
+
+await Promise.all([
+  project(),
+  store.work("notifications", notify, { prefixes: ["account:"], concurrency: 16 }),
+  once(server, "close").then(() => store.close()),
+]);

@@ -1,80 +1,150 @@
-import { setTimeout as sleep } from "node:timers/promises";
-import { ErrorReply, RESP_TYPES, type RedisClientType } from "redis";
-import { errorOf, RetryTimeoutError, WrongVersionError } from "./errors.js";
+import { createClient, ErrorReply, type RedisClientOptions } from "redis";
+import type { Endpoint } from "./endpoints.js";
+import { errorOf, hasCode, isTransient, SierraError } from "./errors.js";
+import type { Command, Reply } from "./protocol.js";
 
-export type Redis = RedisClientType;
-export type Command = (string | number | bigint | Buffer)[];
+// node-redis 5.0 does not export these RESP type markers.
+const BLOB_STRING = "$".charCodeAt(0);
+const MAP = "%".charCodeAt(0);
 
-const TEMPORARY = /^(CONNECTION|UNKNOWN|WRITEERR|TRYAGAIN|CLUSTERDOWN|MAILBOXFULL|ACTORSTOPPED|ERR max number) /;
-const FULL_DISK = /^DBOPFAILED .* appends resume when /; // fails a write, but only pauses a worker
-const EXACT = { [RESP_TYPES.BLOB_STRING]: Buffer, [RESP_TYPES.NUMBER]: String, [RESP_TYPES.MAP]: Array };
+const COMMAND_OPTIONS = {
+  typeMapping: { [BLOB_STRING]: Buffer, [MAP]: Array },
+  timeout: undefined, // would drop single commands from a transaction
+};
 
-const failures = new WeakMap<Redis, unknown>();
+/** One socket, shared by concurrent requests. Keeps the process alive only during a request. */
+export class Connection {
+  /** Settles when the login has succeeded or failed. */
+  readonly opened: Promise<void>;
+  /** Whether the server rejects the commands behind a rejected MULTI, as it does since 0.7.0. */
+  guardsTransactions = false;
 
-/** Remembers why a connection is down. Without a listener, a lost connection would end the process. */
-export function watch(redis: Redis): Redis {
-  if (failures.has(redis)) return redis;
-  const remember = (error?: unknown): unknown => failures.set(redis, error);
-  remember();
-  return redis.on("error", remember).on("ready", remember);
-}
+  private readonly client: ReturnType<typeof createClient>;
+  private readonly socket = new AbortController();
+  private readonly silence: NodeJS.Timeout;
+  /** The functions that reject the unanswered requests. */
+  private readonly pending = new Set<(error: SierraError) => void>();
+  private state: "opening" | "ready" | "draining" | "closed" = "opening";
 
-/** Pipelines commands on one connection. Returns their undecoded replies, or throws the first error. */
-export async function send(redis: Redis, commands: Command[], isTransaction = false): Promise<unknown[]> {
-  // node-redis would queue the commands, and send them after the caller's deadline or after a failed login.
-  if (!redis.isReady) throw failures.get(redis) ?? new Error("the client is not connected");
-  const batch = redis.withTypeMapping(EXACT).multi();
-  for (const command of commands) batch.addCommand(command.map((word) => (Buffer.isBuffer(word) ? word : `${word}`)));
-  return await (isTransaction ? batch.exec() : batch.execAsPipeline());
-}
-
-/** Reads a map from its flat array. */
-export function fields(reply: unknown): Record<string, unknown> {
-  const flat = reply as unknown[];
-  return Object.fromEntries(flat.flatMap((key, i) => (i % 2 ? [] : [[String(key), flat[i + 1]]])));
-}
-
-/** Reads a version, which is null for a stream without events. */
-export function versionOf(reply: unknown): bigint {
-  return BigInt((reply as string | null) ?? -1);
-}
-
-/** Stops waiting for a result `graceMs` after the signal aborts. */
-export function until<T>(signal: AbortSignal, result: Promise<T>, graceMs = 0): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const abort = (): unknown => setTimeout(reject, graceMs, new Error("no reply", { cause: signal.reason })).unref();
-    signal.addEventListener("abort", abort);
-    void result.then(resolve, reject).finally(() => signal.removeEventListener("abort", abort));
-  });
-}
-
-/** Repeats requests with a random backoff, until the signal aborts. */
-export class Retries {
-  private backoffMs = 5;
-
-  /** A running request may outlast the signal by `graceMs`. */
-  constructor(private readonly signal = AbortSignal.timeout(30_000), private readonly graceMs = 0) {}
-
-  async pause(cause: unknown, writes = false): Promise<void> {
-    this.backoffMs = Math.min(2 * this.backoffMs, 500);
-    await sleep(Math.random() * this.backoffMs, null, { signal: this.signal }).catch(() => null);
-    if (this.signal.aborted) throw new RetryTimeoutError(writes, cause);
+  /** Calls `onLost` if the node fails, closes the connection or does not reply in time. */
+  constructor(
+    readonly endpoint: Endpoint,
+    private readonly onLost: () => void,
+  ) {
+    const { options, socketTimeoutMs } = endpoint;
+    this.client = createClient({
+      ...options,
+      socket: {
+        ...options.socket,
+        reconnectStrategy: false,
+        socketTimeout: undefined,
+        signal: this.socket.signal,
+      },
+      commandOptions: COMMAND_OPTIONS,
+      maintNotifications: "disabled",
+    } as RedisClientOptions) as typeof this.client;
+    this.client.on("error", (error) => this.fail(error));
+    this.client.unref();
+    this.silence = setTimeout(() => {
+      if (this.pending.size > 0) this.fail(new Error(`no reply for ${socketTimeoutMs} ms`));
+    }, socketTimeoutMs);
+    this.opened = this.open();
+    this.opened.catch((error) => this.fail(error));
   }
 
-  async run<T>(request: () => Promise<T>, writes = false): Promise<T> {
-    if (this.signal.aborted) throw new RetryTimeoutError(false, this.signal.reason);
-    for (let hasFailed = false; ; hasFailed = true) {
-      try {
-        return await until(this.signal, request(), this.graceMs);
-      } catch (cause) {
-        const error = errorOf(cause instanceof ErrorReply ? cause.message : `CONNECTION ${String(cause)}`, cause);
-        // After a write with an unknown outcome, only a conflict proves that nothing was stored.
-        const isInDoubt = writes && hasFailed && !(error instanceof WrongVersionError);
-        const isTemporary = TEMPORARY.test(error.message) || (!writes && FULL_DISK.test(error.message));
-        if (!isTemporary) throw isInDoubt ? new RetryTimeoutError(true, error) : error;
-        if (!hasFailed && !this.signal.aborted) console.warn("sierradb: retrying after", error.message);
-        await this.pause(error, writes);
-      }
+  get isReady(): boolean {
+    return this.state === "ready";
+  }
+
+  get isClosed(): boolean {
+    return this.state === "closed";
+  }
+
+  /** Sends commands in one round trip. Returns their replies, or throws the first error. */
+  send(commands: readonly Command[]): Promise<Reply[]> {
+    const replies = commands.map((command) =>
+      this.client.sendCommand<Reply>(command, COMMAND_OPTIONS),
+    );
+    return this.watch(Promise.all(replies));
+  }
+
+  /** Closes the connection once all requests have their replies. */
+  drain(): void {
+    if (this.pending.size === 0) this.close();
+    else this.state = "draining";
+  }
+
+  /** Closes the connection now, and discards the commands that are not yet sent. */
+  close(reason: unknown = new Error("the client has closed the connection")): void {
+    if (this.isClosed) return;
+    this.state = "closed";
+    clearTimeout(this.silence);
+    for (const reject of this.pending) reject(translate(reason));
+    this.pending.clear();
+    if (this.client.isOpen) this.client.destroy();
+    this.socket.abort(); // destroy() misses a socket that is still connecting
+  }
+
+  private async open(): Promise<void> {
+    await this.watch(this.client.connect());
+    this.guardsTransactions = await this.isAtLeastVersion07();
+    if (this.state === "opening") this.state = "ready";
+  }
+
+  /** Returns false if the user may run no command that reveals the server's version. */
+  private async isAtLeastVersion07(): Promise<boolean> {
+    const info = await this.probe(["INFO", "server"]);
+    if (info !== undefined) return /^sierradb_version:(?!0\.[0-6]\.)/m.test(String(info));
+    return (await this.probe(["EGROUP", "HELP"])) !== undefined; // new in 0.7.0
+  }
+
+  private async probe(command: Command): Promise<Reply | undefined> {
+    try {
+      const [reply] = await this.send([command]);
+      return reply;
+    } catch (error) {
+      if (!isTransient(error) && hasCode(error, "NOPERM", "INVALIDARG", "ERR")) return undefined;
+      throw error;
     }
   }
+
+  private fail(cause: unknown): void {
+    if (this.isClosed) return;
+    this.close(cause);
+    this.onLost();
+  }
+
+  /** Applies the socket timeout to a request. */
+  private watch<T>(request: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      if (this.pending.size === 0) this.silence.refresh().ref();
+      this.pending.add(reject);
+      request.then(
+        (reply) => {
+          resolve(reply);
+          this.onAnswered(reject);
+        },
+        (error) => {
+          reject(translate(error));
+          if (error instanceof ErrorReply) this.onAnswered(reject);
+          else this.fail(error);
+        },
+      );
+    });
+  }
+
+  private onAnswered(request: (error: SierraError) => void): void {
+    this.pending.delete(request);
+    if (this.pending.size > 0) this.silence.refresh();
+    else if (this.state === "draining") this.close();
+    else this.silence.unref();
+  }
+}
+
+function translate(cause: unknown): SierraError {
+  if (cause instanceof SierraError) return cause;
+  if (cause instanceof ErrorReply) return errorOf(cause);
+  // A host with several addresses fails with an AggregateError, which has no message.
+  const details = cause instanceof AggregateError ? cause.errors.join(", ") : String(cause);
+  return new SierraError(`CONNECTION ${details}`, { cause });
 }

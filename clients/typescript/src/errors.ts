@@ -6,25 +6,62 @@ export class SierraError extends Error {
 
 /** A stream is not at the expected version. `current` is -1 for an empty stream. */
 export class WrongVersionError extends SierraError {
-  readonly current: bigint = BigInt(/^WRONGVER current stream version is (\d+)/.exec(this.message)?.[1] ?? -1);
+  readonly current: bigint = BigInt(
+    /^WRONGVER current stream version is (\d+)/.exec(this.message)?.[1] ?? -1,
+  );
   readonly stream: string = / and stream id (.*)/s.exec(this.message)?.[1] ?? "";
 }
 
 /** The store no longer has the events that a token has passed. Rebuild from an empty token. */
 export class DivergedError extends SierraError {}
 
-/** A decision has read a stream that lacks some of its events. */
+/** A decision has read a range of a stream that lacks some of its events. */
 export class TrimmedError extends SierraError {}
+
+/** Nothing was stored, because the server's disk is full or cannot be written. */
+export class DiskFullError extends SierraError {}
+
+/** A request key was already used with another fingerprint. */
+export class KeyReusedError extends SierraError {}
 
 /** The retries have ended. If `outcomeUnknown`, the events may have been stored. */
 export class RetryTimeoutError extends SierraError {
-  constructor(readonly outcomeUnknown: boolean, cause: unknown) {
-    super(`TIMEOUT ${outcomeUnknown ? "the outcome is unknown" : "nothing was stored"}: ${String(cause)}`, { cause });
+  constructor(
+    readonly outcomeUnknown: boolean,
+    cause: unknown,
+  ) {
+    const outcome = outcomeUnknown ? "the outcome is unknown" : "nothing was stored";
+    super(`TIMEOUT ${outcome}: ${String(cause)}`, { cause });
   }
 }
 
-export function errorOf(reply: string, cause: unknown): SierraError {
-  const text = reply.replace(/^EXECABORT (?=[A-Z]+ )/, "");
-  const Kind = { WRONGVER: WrongVersionError, DIVERGED: DivergedError }[text.split(" ")[0]] ?? SierraError;
-  return new Kind(text, { cause });
+/** Converts an error reply of the server. */
+export function errorOf(reply: Error): SierraError {
+  const message = reply.message.replace(/^EXECABORT (?=[A-Z]+ )/, "");
+  const options = { cause: reply };
+  if (message.startsWith("WRONGVER ")) return new WrongVersionError(message, options);
+  if (message.startsWith("DIVERGED ")) return new DivergedError(message, options);
+  if (message.startsWith("DBOPFAILED ") && message.includes("appends resume when")) {
+    return new DiskFullError(message, options);
+  }
+  return new SierraError(message, options);
+}
+
+export function hasCode(error: unknown, ...codes: string[]): error is SierraError {
+  return error instanceof SierraError && codes.includes(error.code);
+}
+
+/** Returns whether a write that has failed with this error may be stored. */
+export function isOutcomeUnknown(error: SierraError): boolean {
+  return hasCode(error, "CONNECTION", "QUORUMFAILED", "TIMEOUT", "UNKNOWN", "WRITEERR");
+}
+
+/** Returns whether the same request can succeed later, or on another node. */
+export function isTransient(error: unknown): error is SierraError {
+  if (!(error instanceof SierraError)) return false;
+  return (
+    isOutcomeUnknown(error) ||
+    error.message.startsWith("ERR max number of clients") ||
+    hasCode(error, "ACTORSTOPPED", "CLUSTERDOWN", "INSUFFICIENTREPLICAS", "MAILBOXFULL", "TRYAGAIN")
+  );
 }

@@ -1,63 +1,161 @@
+import { isUtf8 } from "node:buffer";
 import { randomUUID } from "node:crypto";
-import type { Command } from "./connection.js";
+import { isUint8Array } from "node:util/types";
+import { parse, type Parser, stringify } from "./json.js";
+import type { Command } from "./protocol.js";
 
-/** An event to store. `data` and `metadata` are stored as JSON, unless they are bytes or undefined. */
+/** An event to store. `data` and `metadata` are stored as JSON, unless they are bytes. */
 export interface NewEvent {
   name: string;
   data?: unknown;
   metadata?: unknown;
+  /** A UUID. By default, the client generates one. */
   id?: string;
 }
 
-/** A stored event. `data` is the payload, parsed on first use, with a bigint for each integer beyond 2^53. */
-export type Event<E extends NewEvent = NewEvent> = (Contents<E> | { name: "$erased"; data: undefined }) & {
+/** A stored event. `data` is the payload, parsed on first use. Check `name` to narrow its type. */
+export type Event<E extends NewEvent = NewEvent> = (Contents<E> | Erased) & Envelope;
+
+type Contents<E> = E extends unknown ? Omit<E, "metadata" | "id"> : never;
+
+type Erased = { name: "$erased"; data: undefined };
+
+type Envelope = {
   id: string;
   stream: string;
   version: bigint;
   payload: Buffer;
   metadata: Buffer;
+  /** The metadata, parsed on first use. */
+  readonly meta?: unknown;
   time: Date;
   partition: number;
   sequence: bigint;
 };
-type Contents<E> = E extends unknown ? Omit<E, "metadata" | "id"> : never;
 
-const NAMES = "payload metadata event_id stream_id stream_version event_name timestamp partition_id partition_sequence";
-export const FIELDS: Command = ["FIELDS", NAMES.split(" ").length, ...NAMES.split(" ")];
+/** An event in a reply. Only the feed includes the stream. */
+export type Row = [
+  version: number,
+  name: Buffer,
+  payload: Buffer | null,
+  metadata: Buffer | null,
+  id: Buffer | string,
+  millis: number,
+  partition: number,
+  sequence: number,
+  stream?: Buffer,
+];
+
+const COLUMNS = [
+  "stream_version",
+  "event_name",
+  "payload",
+  "metadata",
+  "event_id",
+  "timestamp",
+  "partition_id",
+  "partition_sequence",
+];
+export const SCAN_FIELDS = ["FIELDS", `${COLUMNS.length}`, ...COLUMNS];
+export const FEED_FIELDS = ["FIELDS", `${COLUMNS.length + 1}`, ...COLUMNS, "stream_id"];
+
+const NO_BYTES = Buffer.alloc(0);
 
 /** Returns the arguments of an event, with an id that makes its retries idempotent. */
-export function encode({ name, data, metadata, id }: NewEvent): Command {
-  return [name, "PAYLOAD", bytesOf(data), "METADATA", bytesOf(metadata), "EVENT_ID", id ?? randomUUID()];
+export function encodeEvent(event: NewEvent, defaultMetadata: unknown): Command {
+  const { name, data, metadata = defaultMetadata, id } = event;
+  if (name === undefined) throw new TypeError("an event must be an object with a name");
+  const words: Command = [String(name), "EVENT_ID", String(id ?? randomUUID())];
+  if (data !== undefined) words.push("PAYLOAD", encodeValue(data));
+  if (metadata !== undefined) words.push("METADATA", encodeValue(metadata));
+  return words;
 }
 
-export function decode<E extends NewEvent>(rows: unknown): Event<E>[] {
-  return (rows as (Buffer | null)[][]).map((row) => {
-    const [payload, metadata] = row.map((bytes) => bytes ?? Buffer.alloc(0));
-    const [id, stream, version, name, millis, partition, sequence] = row.slice(2).map(String);
-    const position = { version: BigInt(version), partition: Number(partition), sequence: BigInt(sequence) };
-    const event = { id, stream, name, payload, metadata, time: new Date(Number(millis)), ...position };
-    let data: unknown;
-    const get = (): unknown => (data ??= payload.length ? parse(payload.toString()) : undefined);
-    return Object.defineProperty(event, "data", { get, enumerable: true }) as unknown as Event<E>;
-  });
+function encodeValue(value: unknown): string | Buffer {
+  // Copies bytes, so that a retry sends the same event even if the caller reuses the array.
+  return isUint8Array(value) ? Buffer.from(value) : stringify(value);
 }
 
-// JSON.parse rounds large integers and JSON.stringify rejects them, so they pass through as marked strings.
-const MARK = randomUUID();
-const MARKED = new RegExp(`"${MARK}(-?\\d+)"`, "g");
-const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
-
-function bytesOf(value: unknown): Buffer {
-  if (value instanceof Uint8Array) return Buffer.from(value);
-  const json = JSON.stringify(value, (_, each: unknown) => (typeof each === "bigint" ? `${MARK}${each}` : each));
-  return Buffer.from(value === undefined ? "" : json.replace(MARKED, "$1"));
+export function decodeEvents<E extends NewEvent>(
+  rows: readonly Row[],
+  parser: Parser,
+  stream?: string,
+): Event<E>[] {
+  return rows.map((row) => new StoredEvent(row, parser, stream) as Envelope as Event<E>);
 }
 
-function parse(json: string): unknown {
-  if (!/\d{16}/.test(json)) return JSON.parse(json);
-  const isLarge = (token: string): boolean => /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token));
-  return JSON.parse(
-    json.replace(STRING_OR_NUMBER, (token) => (isLarge(token) ? `"${MARK}${token}"` : token)),
-    (_, each: unknown) => (typeof each === "string" && each.startsWith(MARK) ? BigInt(each.slice(MARK.length)) : each),
-  );
+class StoredEvent implements Envelope {
+  /** `data` is an own property, so that `{ ...event }` includes it. */
+  static readonly #dataProperty: PropertyDescriptor = {
+    enumerable: true,
+    get(this: StoredEvent): unknown {
+      return (this.#data ??= this.#parse(this.payload));
+    },
+  };
+
+  id: string;
+  stream: string;
+  name: string;
+  payload: Buffer;
+  metadata: Buffer;
+  time: Date;
+  version: bigint;
+  partition: number;
+  sequence: bigint;
+
+  readonly #parser: Parser;
+  #data: unknown;
+  #meta: unknown;
+
+  constructor(row: Row, parser: Parser, scannedStream?: string) {
+    const [version, name, payload, metadata, id, millis, partition, sequence, stream] = row;
+    this.id = id.toString();
+    this.stream = scannedStream ?? String(stream);
+    this.name = name.toString();
+    this.payload = payload ?? NO_BYTES;
+    this.metadata = metadata ?? NO_BYTES;
+    this.time = new Date(millis);
+    this.version = BigInt(version);
+    this.partition = partition;
+    this.sequence = BigInt(sequence);
+    this.#parser = parser;
+    Object.defineProperty(this, "data", StoredEvent.#dataProperty);
+  }
+
+  get meta(): unknown {
+    return (this.#meta ??= this.#parse(this.metadata));
+  }
+
+  set meta(value: unknown) {
+    this.#meta = value;
+  }
+
+  toJSON(): object {
+    return {
+      id: this.id,
+      stream: this.stream,
+      version: Number(this.version),
+      name: this.name,
+      ...embed(this.payload, "data", "payload"),
+      ...embed(this.metadata, "meta", "metadata"),
+      time: this.time,
+      partition: this.partition,
+      sequence: Number(this.sequence),
+    };
+  }
+
+  #parse(bytes: Buffer): unknown {
+    return bytes.length > 0 ? this.#parser(bytes.toString()) : undefined;
+  }
+}
+
+/** Returns bytes as a property: parsed, with large integers as strings, or else in Base64. */
+function embed(bytes: Buffer, jsonKey: string, base64Key: string): object {
+  if (bytes.length === 0) return {};
+  try {
+    if (isUtf8(bytes)) return { [jsonKey]: parse(bytes.toString(), String) };
+  } catch {
+    // The text is not JSON.
+  }
+  return { [base64Key]: bytes.toString("base64") };
 }

@@ -1,80 +1,261 @@
-import { fields, type Redis, Retries, versionOf, watch } from "./connection.js";
-import { SierraError, WrongVersionError } from "./errors.js";
-import type { Event, NewEvent } from "./events.js";
-import { type FeedOptions, type Page, Poller } from "./feed.js";
-import { Attempt, type Transaction } from "./transaction.js";
+import { randomUUID } from "node:crypto";
+import { appendEvents } from "./append.js";
+import { Call } from "./call.js";
+import { Channel, type RedisClient } from "./channel.js";
+import { type Decision, type Outcome, runDecision } from "./decision.js";
+import type { Handler } from "./dispatcher.js";
+import { type ConnectionOptions, Endpoints } from "./endpoints.js";
+import { SierraError } from "./errors.js";
+import { decodeEvents, encodeEvent, type Event, type NewEvent } from "./events.js";
+import { followFeed, type FollowOptions, type Page, Poller } from "./feed.js";
+import { type Range, readHistory } from "./history.js";
+import { parse, type Parser, type Stored } from "./json.js";
+import { field } from "./protocol.js";
+import { RequestKey } from "./receipt.js";
+import { LinkedController } from "./signals.js";
+import { Worker, type WorkOptions } from "./worker.js";
 
-interface Options {
+const DEFAULT_TIMEOUT_MS = 30_000;
+
+export interface CallOptions {
   /** Ends the retries. The default is `AbortSignal.timeout(30_000)`. */
   signal?: AbortSignal;
 }
 
-/** An event store on a connection. `E` is the union of the application's event types. */
+export interface StoreOptions {
+  /** Parses `data` and `meta`. The default is JSON.parse with a bigint for integers beyond 2^53. */
+  parse?: Parser;
+}
+
+export interface ConnectOptions extends ConnectionOptions, StoreOptions, CallOptions {}
+
+export interface ReadOptions extends Range, CallOptions {}
+
+export interface WriteOptions extends CallOptions {
+  /** The metadata of each event that has none of its own. */
+  metadata?: unknown;
+}
+
+export interface AppendOptions extends WriteOptions {
+  /** The version that the stream must have. `-1n` requires an empty stream. */
+  expected?: bigint;
+}
+
+export interface ExecuteOptions extends WriteOptions {
+  /** The stream for the request's receipt, with the decision's tag, such as `request-17:{ada}`. */
+  key?: string;
+  /** The contents of the request. Reusing the key with other contents throws `KeyReusedError`. */
+  fingerprint?: string | Uint8Array;
+}
+
+/** The result of a request with a key, as its receipt stores it. */
+export type StoredResult<T> = T extends void ? null : Stored<T>;
+
+/** An event store. `E` is the union of the application's event types. */
 export class Store<E extends NewEvent = NewEvent> {
-  private readonly redis: Redis;
-
-  /** Wraps a connected client from `createClient`, with any options and modules. */
-  constructor(redis: { duplicate: unknown; withTypeMapping: unknown }) {
-    this.redis = watch(redis as Redis);
-  }
-
-  /** Appends events atomically, and returns the last version. `expected: -1n` requires an empty stream. */
-  async append(stream: string, events: (E & NewEvent)[], options: Options & { expected?: bigint } = {}): Promise<bigint> {
-    if (!events.length) throw new SierraError("INVALIDARG append needs an array of at least one event");
-    const attempt = new Attempt<E>(this.redis, new Retries(options.signal));
-    attempt.append(stream, ...events);
-    if (options.expected !== undefined) attempt.versions.set(stream, BigInt(options.expected));
-    if (attempt.versions.get(stream) === -1n && events.length > 1) {
-      attempt.checks.push(["ECHECK", stream, "empty"]); // a deleted stream is empty, but continues its versions
-      attempt.versions.set(stream, (await attempt.latest([stream]))[0]);
-    }
-    return versionOf(fields(await attempt.commit()).stream_version);
-  }
-
-  /** Returns the remaining events of a stream. */
-  read(stream: string, { signal }: Options = {}): Promise<Event<E>[]> {
-    return new Attempt<E>(this.redis, new Retries(signal)).read(stream, { allowTrimmed: true });
-  }
+  private readonly channel: Channel;
+  private readonly parser: Parser;
+  private readonly runningCalls = new Set<Call>();
+  private readonly runningWorkers = new Set<Promise<void>>();
+  private readonly closing = new AbortController();
+  private isClosed = false;
 
   /**
-   * Runs a decision, stores its events exactly once, and returns its result. The decision runs again if a stream that
-   * it has read changes first, so it must have no other effects. If the decision throws, nothing is stored.
+   * Connects to the first node that answers. After a failure, the store moves to the next URL.
+   *
+   * @example
+   * const store = await Store.connect<AccountEvent>(["redis://a:9090", "redis://b:9090"]);
    */
-  async decide<T>(decision: (transaction: Transaction<E>) => T | Promise<T>, { signal }: Options = {}): Promise<T> {
-    for (const retries = new Retries(signal); ; await retries.pause("the streams of the decision keep changing")) {
-      const attempt = new Attempt<E>(this.redis, retries);
-      let result: T;
-      try {
-        result = await decision(attempt);
-      } catch (error) {
-        if (error instanceof SierraError || (await attempt.isCurrent())) throw error;
-        continue;
-      }
-      try {
-        if (attempt.writes.length) await attempt.commit();
-        else if (!(await attempt.isCurrent())) continue;
-        return result;
-      } catch (error) {
-        if (!(error instanceof WrongVersionError)) throw error;
-      }
-    }
-  }
-
-  /** Yields the pages after a token until the signal aborts. An idle store yields empty pages. */
-  async *follow(token = "", options: FeedOptions = {}): AsyncGenerator<Page<E>, void> {
-    const poller = new Poller<E>(this.redis, options);
+  static async connect<E extends NewEvent = NewEvent>(
+    urls: string | readonly string[],
+    options: ConnectOptions = {},
+  ): Promise<Store<E>> {
+    const store = new Store<E>(Endpoints.fromUrls([urls].flat(), options), options);
     try {
-      for (let page; (page = await poller.poll(["AFTER", token ?? ""])); token = page.token) yield page;
+      await store.withCall(options, (call) => call.request((connection) => connection.opened));
+      return store;
+    } catch (error) {
+      await store.close();
+      throw error;
+    }
+  }
+
+  /** Copies the address, login and TLS settings of a node-redis client, and connects on demand. */
+  constructor(redis: RedisClient, options?: StoreOptions);
+  /** @internal */
+  constructor(endpoints: Endpoints, options: StoreOptions);
+  constructor(source: RedisClient | Endpoints, options: StoreOptions = {}) {
+    this.channel = source instanceof Endpoints ? new Channel(source) : Channel.of(source);
+    this.parser = options.parse ?? parse;
+  }
+
+  /** Appends events atomically and exactly once, and returns the last version. */
+  async append(
+    stream: string,
+    events: readonly (E & NewEvent)[],
+    options: AppendOptions = {},
+  ): Promise<bigint> {
+    if (!events.length) {
+      throw new SierraError("INVALIDARG append needs an array of at least one event");
+    }
+    const encoded = events.map((event) => encodeEvent(event, options.metadata));
+    const expected = options.expected === undefined ? undefined : BigInt(options.expected);
+    return this.withCall(options, (call) => appendEvents(call, String(stream), encoded, expected));
+  }
+
+  /** Returns the remaining events of a stream, or of a range. */
+  async read(stream: string, options: ReadOptions = {}): Promise<Event<E>[]> {
+    const id = String(stream);
+    const { rows } = await this.withCall(options, (call) => readHistory(call, id, options));
+    return decodeEvents(rows, this.parser, id);
+  }
+
+  /**
+   * Runs a decision, stores its events exactly once, and returns its result. The decision runs
+   * again if a stream that it has read changes first. If the decision throws, nothing is stored.
+   */
+  async decide<T>(decision: Decision<E, T>, { signal, metadata }: WriteOptions = {}): Promise<T> {
+    const { result } = await this.execute(decision, { signal, metadata });
+    return result;
+  }
+
+  /** Like `decide`, but also returns the versions that the decision has written. */
+  execute<T>(
+    decision: Decision<E, T>,
+    options?: WriteOptions & { key?: undefined },
+  ): Promise<Outcome<T>>;
+  /**
+   * Runs a decision once for each key: a repetition gets the first outcome, and stores nothing.
+   * The result passes through JSON, also the first time.
+   */
+  execute<T>(
+    decision: Decision<E, T>,
+    options: ExecuteOptions & { key: string },
+  ): Promise<Outcome<StoredResult<T>>>;
+  /** Runs a decision with an optional key. */
+  execute<T>(
+    decision: Decision<E, T>,
+    options: ExecuteOptions,
+  ): Promise<Outcome<T | StoredResult<T>>>;
+  async execute(
+    decision: Decision<E, unknown>,
+    options: ExecuteOptions = {},
+  ): Promise<Outcome<unknown>> {
+    const { key, fingerprint, metadata } = options;
+    const requestKey = key === undefined ? undefined : new RequestKey(key, fingerprint);
+    return this.withCall(options, (call) => {
+      const context = { call, parser: this.parser, metadata, histories: new Map() };
+      return runDecision(context, decision, requestKey);
+    });
+  }
+
+  /** Permanently erases the payloads and metadata of a stream. Returns the number of events. */
+  async erase(stream: string, options: CallOptions = {}): Promise<number> {
+    const command = ["EERASE", String(stream), "-", "+", "EVENT_ID", randomUUID()];
+    const reply = await this.withCall(options, (call) => call.write(command));
+    return Number(field(reply, "events"));
+  }
+
+  /**
+   * Yields the pages after a token, until the signal aborts or the store closes. An idle store
+   * yields empty pages.
+   */
+  async *follow(token = "", options: FollowOptions = {}): AsyncGenerator<Page<E>, void> {
+    this.checkOpen();
+    const stop = new LinkedController(this.closing.signal, options.signal);
+    try {
+      yield* followFeed(this.newPoller(), String(token ?? ""), options, stop.signal);
     } finally {
-      poller.close();
+      stop.unlink();
     }
   }
 
   /**
-   * Handles a group's events at least once, as the member `name`, until the signal aborts. An exception rejects the
-   * event, and the later events of its stream wait. See also `Delay` and `Park`.
+   * Handles a group's events at least once, until the signal aborts or the store closes. An
+   * exception rejects the event, and the later events of its stream wait. See `Delay` and `Park`.
    */
-  work(group: string, name: string, handler: (event: Event<E>) => unknown, options: FeedOptions = {}): Promise<void> {
-    return new Poller<E>(this.redis, options).work(group, name, handler);
+  work(group: string, handler: Handler<E>, options?: WorkOptions): Promise<void>;
+  /** Works as the member `name`, with a handler that can time out. */
+  work(
+    group: string,
+    name: string,
+    handler: Handler<E>,
+    options: WorkOptions & { timeoutMs: number },
+  ): Promise<void>;
+  /** Works as the member `name`, with a handler that receives only the event. */
+  work(
+    group: string,
+    name: string,
+    handler: (event: Event<E>) => unknown,
+    options?: WorkOptions,
+  ): Promise<void>;
+  async work(
+    group: string,
+    nameOrHandler: string | Handler<E>,
+    handlerOrOptions?: Handler<E> | WorkOptions,
+    options: WorkOptions = {},
+  ): Promise<void> {
+    if (typeof nameOrHandler === "function") {
+      return this.runWorker(group, nameOrHandler, handlerOrOptions as WorkOptions | undefined);
+    }
+    if (typeof handlerOrOptions !== "function") throw new TypeError("work needs a handler");
+    // Such a handler can have an optional second parameter of its own.
+    const withoutSignal = (event: Event<E>) =>
+      (handlerOrOptions as (event: Event<E>) => unknown)(event);
+    const handler = options.timeoutMs === undefined ? withoutSignal : handlerOrOptions;
+    return this.runWorker(group, handler, { ...options, name: nameOrHandler });
+  }
+
+  /**
+   * Stops all followers and workers, waits for the running handlers, cancels the remaining calls,
+   * and closes the connections. A handler must therefore not await this method.
+   */
+  async close(): Promise<void> {
+    this.closing.abort();
+    await Promise.allSettled(this.runningWorkers);
+    this.isClosed = true;
+    for (const call of this.runningCalls) call.end(new Error("the store was closed"));
+    this.channel.disconnect();
+  }
+
+  private async runWorker(
+    group: string,
+    handler: Handler<E>,
+    options: WorkOptions = {},
+  ): Promise<void> {
+    this.checkOpen();
+    const worker = new Worker(this.channel, this.newPoller(), String(group), handler, options);
+    const stop = new LinkedController(this.closing.signal, options.signal);
+    const running = worker.run(stop.signal);
+    this.runningWorkers.add(running);
+    try {
+      await running;
+    } finally {
+      this.runningWorkers.delete(running);
+      stop.unlink();
+    }
+  }
+
+  private async withCall<T>(
+    { signal }: CallOptions,
+    action: (call: Call) => Promise<T>,
+  ): Promise<T> {
+    this.checkOpen();
+    const call = new Call(this.channel, signal ?? DEFAULT_TIMEOUT_MS);
+    this.runningCalls.add(call);
+    try {
+      return await action(call);
+    } finally {
+      this.runningCalls.delete(call);
+      call.end();
+    }
+  }
+
+  private newPoller(): Poller<E> {
+    return new Poller(this.channel.endpoints, this.parser);
+  }
+
+  private checkOpen(): void {
+    if (this.isClosed) throw new SierraError("CLOSED the store is closed");
   }
 }

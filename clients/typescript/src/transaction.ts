@@ -1,93 +1,108 @@
-import { type Command, fields, type Redis, type Retries, send, versionOf } from "./connection.js";
-import { TrimmedError } from "./errors.js";
-import { decode, encode, type Event, FIELDS, type NewEvent } from "./events.js";
+import { Batch } from "./batch.js";
+import type { Call } from "./call.js";
+import { SierraError, TrimmedError } from "./errors.js";
+import { decodeEvents, type Event, type NewEvent } from "./events.js";
+import { type History, type Range, readHistory, readVersions } from "./history.js";
+import type { Parser } from "./json.js";
+
+export interface TransactionReadOptions extends Range {
+  /** Returns the remaining events instead of throwing `TrimmedError`. */
+  allowTrimmed?: boolean;
+}
 
 /** One attempt of a decision. All its streams need a common tag, such as `{show-1}`. */
 export interface Transaction<E extends NewEvent = NewEvent> {
-  /** Returns the stored events, without this attempt's appends. The decision runs again if the stream changes. */
-  read(stream: string, options?: { allowTrimmed?: boolean }): Promise<Event<E>[]>;
+  /**
+   * Returns the stored events, without this attempt's appends. The decision runs again if the
+   * stream changes. Concurrent reads, as in `Promise.all`, share one round trip.
+   */
+  read(stream: string, options?: TransactionReadOptions): Promise<Event<E>[]>;
   /** Appends events when the decision returns. */
   append(stream: string, ...events: (E & NewEvent)[]): void;
   /** Makes the server append an event later, unless the stream gets another event first. */
   setDeadline(stream: string, afterMs: number, event: E & NewEvent): void;
 }
 
-interface History<E extends NewEvent> {
-  events: Event<E>[];
-  version: bigint;
-  isComplete: boolean;
+/** What the attempts of one decision share. */
+export interface DecisionContext {
+  readonly call: Call;
+  readonly parser: Parser;
+  readonly metadata: unknown;
+  /** The latest history of each range. Undecoded, because an attempt can modify its events. */
+  readonly histories: Map<string, History>;
 }
-
-/** Reads a stream up to the version that the partition's leader reports. */
-async function load<E extends NewEvent>(redis: Redis, retries: Retries, stream: string): Promise<History<E>> {
-  let version: bigint | undefined;
-  for (const all: Event<E>[] = []; ; ) {
-    const scan = ["ESCAN", stream, (all.at(-1)?.version ?? -1n) + 1n, "+", "COUNT", 1000, ...FIELDS];
-    const replies = await retries.run(() => send(redis, [["ESVER", stream], ["ESLIFE", stream], scan]));
-    const [life, page] = replies.slice(1).map(fields);
-    const last = (version ??= versionOf(replies[0])); // a node may never reach the latest version of a busy stream
-    all.push(...decode<E>(page.events));
-    const first = versionOf(life.first_version);
-    const isShort = 0 <= first && first <= last && (all.at(-1)?.version ?? -1n) < last;
-    if (versionOf(life.last_version) < last || (isShort && !Number(page.has_more))) {
-      await retries.pause("the node lags, or the stream's last event is lost");
-    } else if (!Number(page.has_more)) {
-      const begins = versionOf(life.begins);
-      const events = all.filter((event) => begins <= event.version && event.version <= last);
-      return { events, version, isComplete: events.length > version - begins };
-    }
-  }
-}
-
-const expected = (version: bigint): bigint | string => (version < 0 ? "empty" : version);
 
 export class Attempt<E extends NewEvent> implements Transaction<E> {
-  /** The versions that the streams must have, and further conditions. */
-  readonly versions = new Map<string, bigint>();
-  readonly checks: Command[] = [];
-  readonly writes: [stream: string, command: Command][] = [];
-  private readonly reads = new Map<string, Promise<History<E>>>();
+  readonly batch: Batch;
+  private readonly reads = new Map<string, Promise<History>>();
+  private readonly observed: { stream: string; version: bigint }[] = [];
+  private isFinished = false;
 
-  constructor(private readonly redis: Redis, private readonly retries: Retries) {}
+  constructor(private readonly context: DecisionContext) {
+    this.batch = new Batch(context.metadata);
+  }
 
-  async read(stream: string, { allowTrimmed = false } = {}): Promise<Event<E>[]> {
-    const history = this.reads.get(stream) ?? load<E>(this.redis, this.retries, stream);
-    this.reads.set(stream, history);
-    const { events, version, isComplete } = await history;
-    this.versions.set(stream, version);
-    this.checks.push(["ECHECK", stream, expected(version)]);
-    if (events.length) this.checks.push(["ECHECK", stream, "exists"]); // a deletion does not change the version
-    if (isComplete || allowTrimmed) return [...events];
-    throw new TrimmedError(`TRIMMED ${stream} lacks events: pass allowTrimmed to decide without them`);
+  read(stream: string, options: TransactionReadOptions = {}): Promise<Event<E>[]> {
+    const events = this.readEvents(String(stream), options);
+    events.catch(() => {}); // a decision may start a read, and return without needing it
+    return events;
   }
 
   append(stream: string, ...events: NewEvent[]): void {
-    for (const event of events) this.writes.push([stream, ["EAPPEND", stream, ...encode(event)]]);
+    this.checkRunning();
+    this.batch.append(String(stream), events);
   }
 
   setDeadline(stream: string, afterMs: number, event: NewEvent): void {
-    this.writes.push([stream, ["ELATER", `+${Math.max(0, Math.ceil(afterMs))}ms`, stream, ...encode(event)]]);
+    this.checkRunning();
+    this.batch.setDeadline(String(stream), afterMs, event);
   }
 
-  async latest(streams: string[]): Promise<bigint[]> {
-    return (await this.retries.run(() => send(this.redis, streams.map((stream) => ["ESVER", stream])))).map(versionOf);
+  finish(): void {
+    this.isFinished = true;
   }
 
-  /** Returns whether all reads show the same instant, which a decision without writes must check itself. */
-  async isCurrent(): Promise<boolean> {
-    const read = [...this.versions.values()];
-    return read.length < 2 || (await this.latest([...this.versions.keys()])).every((each, i) => each === read[i]);
+  /** Returns whether all reads show the same instant, which otherwise the commit checks. */
+  async isConsistent(): Promise<boolean> {
+    if (this.observed.length < 2) return true;
+    const streams = this.observed.map(({ stream }) => stream);
+    const current = await readVersions(this.context.call, streams);
+    return this.observed.every(({ version }, i) => version === current[i]);
   }
 
-  /** Returns the reply to the last write. */
-  async commit(): Promise<unknown> {
-    await this.retries.run(() => send(this.redis, [], true)); // writes behind a rejected MULTI could run one by one
-    const writes = this.writes.map(([stream, command]) => {
-      const version = this.versions.get(stream);
-      if (version === undefined) return command;
-      if (command[0] === "EAPPEND") this.versions.set(stream, version + 1n);
-      return [...command, "EXPECTED_VERSION", expected(version)];
-    });
-    return (await this.retries.run(() => send(this.redis, [...this.checks, ...writes], true), true)).at(-1);
+  private async readEvents(stream: string, options: TransactionReadOptions): Promise<Event<E>[]> {
+    this.checkRunning();
+    const key = `${options.after} ${options.last} ${stream}`;
+    const history = this.reads.get(key) ?? this.load(key, stream, options);
+    this.reads.set(key, history);
+    const { rows, isComplete } = await history;
+    if (!isComplete && !options.allowTrimmed) {
+      throw new TrimmedError(
+        `TRIMMED ${stream} lacks events: pass allowTrimmed to decide without them`,
+      );
+    }
+    return decodeEvents(rows, this.context.parser, stream);
+  }
+
+  private async load(key: string, stream: string, range: Range): Promise<History> {
+    const { call, histories } = this.context;
+    let history: History;
+    try {
+      history = await readHistory(call, stream, range, histories.get(key));
+    } finally {
+      this.checkRunning();
+    }
+    histories.set(key, history);
+    this.observed.push({ stream, version: history.version });
+    this.batch.expect(stream, history);
+    return history;
+  }
+
+  private checkRunning(): void {
+    if (this.isFinished) {
+      throw new SierraError(
+        "INVALIDARG the transaction has finished: await all its work before the decision returns",
+      );
+    }
   }
 }

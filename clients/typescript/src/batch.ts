@@ -1,0 +1,97 @@
+import type { Call } from "./call.js";
+import { encodeEvent, type NewEvent } from "./events.js";
+import type { StreamState } from "./history.js";
+import { type Command, expectation, field, versionOf } from "./protocol.js";
+
+interface Write {
+  stream: string;
+  command: Command;
+  isAppend: boolean;
+}
+
+/** Writes that are stored atomically, and the conditions for storing them. */
+export class Batch {
+  private readonly writes: Write[] = [];
+  private readonly conditions = new Map<string, StreamState>();
+
+  constructor(private readonly defaultMetadata: unknown) {}
+
+  get isEmpty(): boolean {
+    return this.writes.length === 0;
+  }
+
+  /** Adds all of the events, or none if one cannot be encoded. */
+  append(stream: string, events: readonly NewEvent[]): void {
+    const encoded = events.map((event) => encodeEvent(event, this.defaultMetadata));
+    for (const words of encoded) {
+      this.writes.push({ stream, command: ["EAPPEND", stream, ...words], isAppend: true });
+    }
+  }
+
+  setDeadline(stream: string, afterMs: number, event: NewEvent): void {
+    const due = `+${Math.max(0, Math.ceil(afterMs))}ms`;
+    const command = ["ELATER", due, stream, ...encodeEvent(event, this.defaultMetadata)];
+    this.writes.push({ stream, command, isAppend: false });
+  }
+
+  /** Requires that a stream is unchanged. Of several states of one stream, the oldest counts. */
+  expect(stream: string, state: StreamState): void {
+    const other = this.conditions.get(stream) ?? state;
+    this.conditions.set(stream, {
+      version: other.version < state.version ? other.version : state.version,
+      exists: other.exists || state.exists,
+    });
+  }
+
+  writesTo(stream: string): boolean {
+    return this.writes.some((write) => write.stream === stream);
+  }
+
+  /** Returns the streams that get events, whatever their version is. */
+  unconditionalStreams(): string[] {
+    const streams = this.writes.filter((write) => write.isAppend).map((write) => write.stream);
+    return [...new Set(streams)].filter((stream) => !this.conditions.has(stream));
+  }
+
+  /** Returns the versions that the commit will give to the streams with a condition. */
+  predictVersions(): Map<string, bigint> {
+    const versions = new Map<string, bigint>();
+    for (const { stream, isAppend } of this.writes) {
+      const version = versions.get(stream) ?? this.conditions.get(stream)?.version;
+      if (isAppend && version !== undefined) versions.set(stream, version + 1n);
+    }
+    return versions;
+  }
+
+  /** Stores the writes, and returns the last version of each stream that got events. */
+  async commit(call: Call): Promise<Map<string, bigint>> {
+    const checks = this.checkCommands();
+    const replies = await call.transact([...checks, ...this.writeCommands()]);
+    const versions = new Map<string, bigint>();
+    this.writes.forEach(({ stream, isAppend }, i) => {
+      const reply = replies[checks.length + i];
+      if (isAppend) versions.set(stream, versionOf(field(reply, "stream_version")));
+    });
+    return versions;
+  }
+
+  /** Checks every stream, because an ECHECK also stops the writes behind a rejected MULTI. */
+  private checkCommands(): Command[] {
+    const checks: Command[] = [];
+    for (const [stream, { version, exists }] of this.conditions) {
+      if (exists) checks.push(["ECHECK", stream, "exists"]);
+      if (!exists || !this.writesTo(stream)) checks.push(["ECHECK", stream, expectation(version)]);
+    }
+    return checks;
+  }
+
+  private writeCommands(): Command[] {
+    const versions = new Map<string, bigint>();
+    return this.writes.map(({ stream, command, isAppend }) => {
+      const version = versions.get(stream) ?? this.conditions.get(stream)?.version;
+      if (version === undefined) return command;
+      if (isAppend) versions.set(stream, version + 1n);
+      return [...command, "EXPECTED_VERSION", expectation(version)];
+    });
+  }
+}

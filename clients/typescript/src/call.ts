@@ -1,0 +1,152 @@
+import type { Channel } from "./channel.js";
+import type { Connection } from "./connection.js";
+import {
+  DiskFullError,
+  isOutcomeUnknown,
+  isTransient,
+  RetryTimeoutError,
+  SierraError,
+  WrongVersionError,
+} from "./errors.js";
+import type { Command, Reply } from "./protocol.js";
+import { onAbort } from "./signals.js";
+
+const FIRST_BACKOFF_MS = 10;
+const MAX_BACKOFF_MS = 500;
+
+/** Interrupts the waits of a call that has ended. */
+class Interrupted extends Error {}
+
+/** The requests of one operation, which are retried until the call ends. */
+export class Call {
+  private readonly interrupts = new Set<(error: Interrupted) => void>();
+  private readonly removeLimit?: () => void;
+  private ending?: { reason: unknown };
+  private backoffMs = FIRST_BACKOFF_MS;
+
+  /** The call ends at its limit: a signal, or a number of milliseconds. */
+  constructor(
+    private readonly channel: Channel,
+    limit: AbortSignal | number,
+  ) {
+    if (typeof limit === "number") {
+      const timer = setTimeout(() => this.end(new Error(`${limit} ms have passed`)), limit);
+      this.removeLimit = () => clearTimeout(timer);
+    } else {
+      this.removeLimit = onAbort(limit, () => this.end(limit.reason));
+    }
+  }
+
+  /** Fails the running and all later requests. The owner of a call must end the call. */
+  end(reason: unknown = "the call has ended"): void {
+    if (this.ending) return;
+    this.ending = { reason };
+    this.removeLimit?.();
+    for (const interrupt of this.interrupts) interrupt(new Interrupted());
+  }
+
+  /** Sends commands that store no events. */
+  read(commands: readonly Command[]): Promise<Reply[]> {
+    return this.request((connection) => connection.send(commands));
+  }
+
+  /** Runs an exchange that stores no events. Waits while the server's disk is full. */
+  async request<T>(exchange: (connection: Connection) => Promise<T>): Promise<T> {
+    let failure: SierraError | undefined;
+    while (!this.ending) {
+      const connection = this.channel.connection();
+      try {
+        if (connection.isReady) return await this.wait(exchange(connection));
+        await this.wait(connection.opened);
+      } catch (error) {
+        if (error instanceof Interrupted) break;
+        if (!isTransient(error) && !(error instanceof DiskFullError)) throw error;
+        await this.recover(connection, error, failure);
+        failure = error;
+      }
+    }
+    throw new RetryTimeoutError(false, failure ?? this.ending?.reason);
+  }
+
+  /** Sends a command that has an event id, and returns its reply. */
+  write(command: Command): Promise<Reply> {
+    return this.store([command], false);
+  }
+
+  /** Sends a transaction whose writes have event ids, and returns the reply to each command. */
+  transact(commands: readonly Command[]): Promise<Reply[]> {
+    return this.store([["MULTI"], ...commands, ["EXEC"]], true) as Promise<Reply[]>;
+  }
+
+  /** Waits before a further attempt. Throws with the given cause if the call ends first. */
+  async pause(cause: string): Promise<void> {
+    await this.backOff();
+    if (this.ending) throw new RetryTimeoutError(false, cause);
+  }
+
+  private async store(commands: readonly Command[], isTransaction: boolean): Promise<Reply> {
+    let failure: SierraError | undefined;
+    let mayBeStored = false;
+    while (!this.ending) {
+      const connection = this.channel.connection();
+      let isSent = false;
+      try {
+        if (!connection.isReady) await this.wait(connection.opened);
+        if (isTransaction && !connection.guardsTransactions) {
+          // An old server would execute the writes behind a rejected MULTI one by one.
+          await this.wait(connection.send([["MULTI"], ["EXEC"]]));
+        }
+        if (this.ending || !connection.isReady) continue;
+        isSent = true;
+        const replies = await this.wait(connection.send(commands));
+        return replies[replies.length - 1];
+      } catch (error) {
+        if (error instanceof Interrupted) {
+          // The write may still wait in a buffer, and must not be sent after the call.
+          if (isSent) connection.close();
+          mayBeStored ||= isSent;
+          break;
+        }
+        if (!isTransient(error)) {
+          // Only a conflict proves that an earlier attempt has stored nothing.
+          const isInDoubt = mayBeStored && !(error instanceof WrongVersionError);
+          throw isInDoubt ? new RetryTimeoutError(true, error) : error;
+        }
+        mayBeStored ||= isSent && isOutcomeUnknown(error);
+        await this.recover(connection, error, failure);
+        failure = error;
+      }
+    }
+    throw new RetryTimeoutError(mayBeStored, failure ?? this.ending?.reason);
+  }
+
+  private recover(failed: Connection, error: SierraError, previous?: SierraError): Promise<void> {
+    if (!previous) console.warn("sierradb: retrying after", error.message);
+    this.channel.failOver(failed);
+    return this.backOff();
+  }
+
+  /** Waits for a random, growing time, or until the call ends. */
+  private async backOff(): Promise<void> {
+    if (this.ending) return;
+    await new Promise<void>((resolve) => {
+      const wake = (): void => {
+        clearTimeout(timer);
+        this.interrupts.delete(wake);
+        resolve();
+      };
+      const timer = setTimeout(wake, Math.random() * this.backoffMs);
+      this.interrupts.add(wake);
+    });
+    this.backoffMs = Math.min(2 * this.backoffMs, MAX_BACKOFF_MS);
+  }
+
+  /** Waits for a result, or throws `Interrupted` when the call ends. */
+  private wait<T>(result: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      if (this.ending) reject(new Interrupted());
+      this.interrupts.add(reject);
+      void result.then(resolve, reject).then(() => this.interrupts.delete(reject));
+    });
+  }
+}

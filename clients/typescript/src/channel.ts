@@ -1,0 +1,60 @@
+import type { RedisClientType } from "redis";
+import { Connection } from "./connection.js";
+import { Endpoints } from "./endpoints.js";
+
+/** A client from `createClient` of node-redis, with any version, options and modules. */
+export interface RedisClient {
+  duplicate: unknown;
+  withTypeMapping: unknown;
+}
+
+const channelsOfClients = new WeakMap<RedisClient, Channel>();
+
+/** A connection that is opened on demand, and replaced after a failure. */
+export class Channel {
+  private current?: Connection;
+
+  constructor(readonly endpoints: Endpoints) {}
+
+  /** Returns the channel that all stores of a client share, since such stores need no closing. */
+  static of(redis: RedisClient): Channel {
+    const existing = channelsOfClients.get(redis);
+    if (existing) return existing;
+    if (typeof redis?.duplicate !== "function" || !("options" in redis)) {
+      throw new TypeError("expected a client from createClient; for URLs, use Store.connect");
+    }
+    const client = redis as RedisClientType;
+    const channel = new Channel(Endpoints.fromClient(client.options));
+    // Applications rely on this listener: without one, a lost connection ends the process.
+    client.on("error", () => {});
+    client.on("end", () => channel.drain());
+    channelsOfClients.set(redis, channel);
+    return channel;
+  }
+
+  /** Returns the connection, which may still be opening. */
+  connection(): Connection {
+    if (!this.current || this.current.isClosed) {
+      const endpoint = this.endpoints.current;
+      this.current = new Connection(endpoint, () => this.endpoints.leave(endpoint));
+    }
+    return this.current;
+  }
+
+  /** Sends later requests to the next node, if there is another one. */
+  failOver(failed: Connection): void {
+    if (failed !== this.current) return;
+    this.endpoints.leave(failed.endpoint);
+    if (this.endpoints.current !== failed.endpoint) this.drain();
+  }
+
+  /** Gives up the connection, and lets its requests complete. */
+  drain(): void {
+    this.current?.drain();
+    this.current = undefined;
+  }
+
+  disconnect(): void {
+    this.current?.close();
+  }
+}

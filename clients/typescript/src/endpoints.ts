@@ -1,0 +1,72 @@
+import type { ConnectionOptions as TlsOptions } from "node:tls";
+import type { RedisClientOptions } from "redis";
+import { checkTimeout } from "./arguments.js";
+
+const DEFAULT_SOCKET_TIMEOUT_MS = 10_000;
+
+export interface ConnectionOptions {
+  /** The user for URLs without credentials. */
+  username?: string;
+  /** The password for URLs without credentials. */
+  password?: string;
+  /** Options for `rediss://` URLs, such as `ca`, `cert` and `key`. */
+  tls?: TlsOptions;
+  /** How long a node may be silent before the store moves to the next. The default is 10,000. */
+  socketTimeoutMs?: number;
+}
+
+/** How to connect to one node. */
+export interface Endpoint {
+  readonly options: RedisClientOptions;
+  readonly socketTimeoutMs: number;
+}
+
+/** The nodes of a store, and the one that new connections use. */
+export class Endpoints {
+  private index = 0;
+
+  private constructor(private readonly all: readonly Endpoint[]) {}
+
+  static fromUrls(urls: readonly string[], options: ConnectionOptions): Endpoints {
+    if (urls.length === 0) throw new TypeError("connect needs at least one URL");
+    checkTimeout("socketTimeoutMs", options.socketTimeoutMs);
+    return new Endpoints(urls.map((url) => parseEndpoint(url, options)));
+  }
+
+  /** Copies the address, login and protocol of a node-redis client. */
+  static fromClient(client: RedisClientOptions = {}): Endpoints {
+    const { url, socket, username, password, credentialsProvider, name, RESP } = client;
+    const options = { url, socket, username, password, credentialsProvider, name, RESP };
+    return new Endpoints([{ options, socketTimeoutMs: DEFAULT_SOCKET_TIMEOUT_MS }]);
+  }
+
+  get current(): Endpoint {
+    return this.all[this.index];
+  }
+
+  /** Moves to the next node, unless an earlier failure has already left this one. */
+  leave(failed: Endpoint): void {
+    if (failed === this.current) this.index = (this.index + 1) % this.all.length;
+  }
+}
+
+function parseEndpoint(text: string, options: ConnectionOptions): Endpoint {
+  const { username, password, tls, socketTimeoutMs = DEFAULT_SOCKET_TIMEOUT_MS } = options;
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (!url?.hostname || !/^rediss?:$/.test(url.protocol) || !/^(\/0?)?$/.test(url.pathname)) {
+    // The message omits the URL, which can contain a password.
+    throw new TypeError("expected redis[s]://[user:password@]host:port, or an array of such URLs");
+  }
+  const isSecure = url.protocol === "rediss:";
+  if (tls && !isSecure) throw new TypeError("the option tls needs URLs that begin with rediss://");
+
+  const address = { host: url.hostname.replace(/^\[|\]$/g, ""), port: Number(url.port || 6379) };
+  return {
+    options: {
+      socket: isSecure ? { ...tls, ...address, tls: true } : address,
+      username: decodeURIComponent(url.username) || username,
+      password: decodeURIComponent(url.password) || password,
+    },
+    socketTimeoutMs,
+  };
+}

@@ -1,0 +1,128 @@
+import { checkCount } from "./arguments.js";
+import type { Call } from "./call.js";
+import { type Row, SCAN_FIELDS } from "./events.js";
+import { EMPTY, field, versionOf } from "./protocol.js";
+
+const PAGE_SIZE = 1000;
+
+/** Selects a part of a stream. The events are always in ascending order. */
+export interface Range {
+  /** Only the events after this version, such as the version of a snapshot. */
+  after?: bigint;
+  /** Only this many of the newest events. */
+  last?: number;
+}
+
+/** The state of a stream on which a write depends. */
+export interface StreamState {
+  readonly version: bigint;
+  /** Whether the stream had events. A deletion changes this, but not the version. */
+  readonly exists: boolean;
+}
+
+/** A range of a stream, up to the version that the partition's leader has reported. */
+export interface History extends StreamState {
+  readonly rows: readonly Row[];
+  readonly isComplete: boolean;
+}
+
+/** The reply to one round trip. All but `leaderVersion` can come from a lagging replica. */
+interface Scan {
+  leaderVersion: bigint;
+  replicaVersion: bigint;
+  /** The first version since the stream was last deleted. */
+  begins: bigint;
+  /** The version of the oldest remaining event, or EMPTY. */
+  oldest: bigint;
+  rows: Row[];
+  hasMore: boolean;
+}
+
+/** Reads a range. Given an earlier history of that range, fetches only the later events. */
+export async function readHistory(
+  call: Call,
+  stream: string,
+  range: Range,
+  earlier?: History,
+): Promise<History> {
+  const { last } = range;
+  checkCount("last", last);
+  const after = max(BigInt(range.after ?? EMPTY), EMPTY);
+  const rows = earlier ? [...earlier.rows] : [];
+  let scan =
+    last === undefined || earlier
+      ? await scanAfter(call, stream, max(after, newest(rows)))
+      : await scanLast(call, stream, last);
+
+  // Later versions are ignored, since a replica may never reach the end of a busy stream.
+  const version = scan.leaderVersion;
+  const skipped = last === undefined ? after : max(after, version - BigInt(last));
+  for (;;) {
+    rows.push(...scan.rows);
+    const position = max(skipped, newest(rows));
+    const exists = scan.oldest !== EMPTY && scan.oldest <= version;
+    if (scan.replicaVersion >= version && (position >= version || !exists)) {
+      const remaining = exists ? between(rows, max(skipped + 1n, scan.oldest), version) : [];
+      const expectedCount = version - max(skipped, scan.begins - 1n);
+      const startsBeforeDeletion = after !== EMPTY && after < scan.begins;
+      const isComplete = remaining.length >= expectedCount && !startsBeforeDeletion;
+      return { version, exists, rows: remaining, isComplete };
+    }
+    if (!scan.hasMore) await call.pause("the node lags, or the stream's last event is lost");
+    scan = await scanAfter(call, stream, position);
+  }
+}
+
+/** Returns the current versions of streams, in one round trip. */
+export async function readVersions(call: Call, streams: readonly string[]): Promise<bigint[]> {
+  const replies = await call.read(streams.map((stream) => ["ESVER", stream]));
+  return replies.map(versionOf);
+}
+
+function scanAfter(call: Call, stream: string, version: bigint): Promise<Scan> {
+  return scanPage(call, stream, `${version + 1n}`, "+", PAGE_SIZE);
+}
+
+/** Returns the newest events, or no events if the page does not reach back far enough. */
+async function scanLast(call: Call, stream: string, count: number): Promise<Scan> {
+  const scan = await scanPage(call, stream, "+", "-", Math.min(count, PAGE_SIZE));
+  const rows = scan.rows.reverse();
+  const firstWanted = scan.leaderVersion - BigInt(count) + 1n;
+  const reachesBack = !scan.hasMore || rows.some(([version]) => version <= firstWanted);
+  return { ...scan, rows: reachesBack ? rows : [] };
+}
+
+async function scanPage(
+  call: Call,
+  stream: string,
+  start: string,
+  end: string,
+  count: number,
+): Promise<Scan> {
+  const [version, life, page] = await call.read([
+    ["ESVER", stream],
+    ["ESLIFE", stream],
+    ["ESCAN", stream, start, end, "COUNT", `${count}`, ...SCAN_FIELDS],
+  ]);
+  return {
+    leaderVersion: versionOf(version),
+    replicaVersion: versionOf(field(life, "last_version")),
+    begins: versionOf(field(life, "begins")),
+    oldest: versionOf(field(life, "first_version")),
+    rows: field(page, "events") as Row[],
+    hasMore: Boolean(field(page, "has_more")),
+  };
+}
+
+function between(rows: readonly Row[], first: bigint, last: bigint): Row[] {
+  const [low, high] = [Number(first), Number(last)];
+  return rows.filter(([version]) => low <= version && version <= high);
+}
+
+function newest(rows: readonly Row[]): bigint {
+  return versionOf(rows.at(-1)?.[0] ?? null);
+}
+
+function max(a: bigint, b: bigint): bigint {
+  return a > b ? a : b;
+}

@@ -1,0 +1,90 @@
+import { randomUUID } from "node:crypto";
+import { types } from "node:util";
+
+/** Parses the text of a payload or of metadata. */
+export type Parser = (json: string) => unknown;
+
+/** The type of a value after it was stored as JSON and read again. */
+export type Stored<T> = T extends { toJSON(): infer Json }
+  ? Json
+  : T extends bigint
+    ? number | bigint
+    : T extends object
+      ? { [Key in keyof T]: Stored<T[Key]> }
+      : T;
+
+// JSON.parse rounds large integers and JSON.stringify rejects them, so they pass through both
+// functions as strings with this prefix.
+const MARK = randomUUID();
+const MARKED_INTEGER = new RegExp(`"${MARK}(-?\\d+)"`, "g");
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+const MANY_DIGITS = /\d{16}/;
+
+/** Recognizes the objects whose contents JSON.stringify drops or garbles. */
+const OPAQUE_TYPES = [
+  types.isMap,
+  types.isSet,
+  types.isMapIterator,
+  types.isSetIterator,
+  types.isGeneratorObject,
+  types.isPromise,
+  types.isRegExp,
+  types.isNativeError,
+  types.isAnyArrayBuffer,
+  types.isArrayBufferView,
+];
+
+/** Like JSON.stringify, but writes a bigint as an integer, and refuses to lose a value. */
+export function stringify(value: unknown): string {
+  const json = JSON.stringify(value, replace) as string | undefined;
+  if (json === undefined) throw new TypeError(`JSON cannot represent this ${typeof value}`);
+  return json.includes(MARK) ? json.replace(MARKED_INTEGER, "$1") : json;
+}
+
+function replace(this: Record<string, unknown>, key: string, value: unknown): unknown {
+  if (typeof value === "bigint") return `${MARK}${value}`;
+  const loss = describeLoss(this, key, value);
+  if (loss === undefined) return value;
+  const place = key === "" ? "" : ` at "${key}"`;
+  throw new TypeError(`JSON cannot represent ${loss}${place}: convert or omit the value`);
+}
+
+function describeLoss(
+  parent: Record<string, unknown>,
+  key: string,
+  value: unknown,
+): string | undefined {
+  switch (typeof value) {
+    case "number":
+      return Number.isFinite(value) ? undefined : String(value);
+    case "symbol":
+      return "a symbol";
+    case "undefined":
+    case "function":
+      // An object omits such a property, but an array would contain null.
+      return Array.isArray(parent) ? `an element of type ${typeof value}` : undefined;
+    case "object":
+      if (value === null) return types.isDate(parent[key]) ? "an invalid Date" : undefined;
+      if (value.constructor === Object || Array.isArray(value)) return undefined;
+      return OPAQUE_TYPES.some((is) => is(value))
+        ? Object.prototype.toString.call(value)
+        : undefined;
+    default:
+      return undefined;
+  }
+}
+
+/** Like JSON.parse, but converts each integer beyond 2^53 from its digits, by default to a bigint. */
+export function parse(json: string, convert: (digits: string) => unknown = BigInt): unknown {
+  if (!MANY_DIGITS.test(json)) return JSON.parse(json);
+  const marked = json.replace(STRING_OR_NUMBER, (token) =>
+    isLargeInteger(token) ? `"${MARK}${token}"` : token,
+  );
+  return JSON.parse(marked, (_, value: unknown) =>
+    typeof value === "string" && value.startsWith(MARK) ? convert(value.slice(MARK.length)) : value,
+  );
+}
+
+function isLargeInteger(token: string): boolean {
+  return /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token));
+}

@@ -1,0 +1,110 @@
+import { randomBytes } from "node:crypto";
+import { hostname } from "node:os";
+import type { Connection } from "./connection.js";
+import { hasCode } from "./errors.js";
+import { AWAIT_EVENTS, type FeedOptions, filterArguments } from "./feed.js";
+import type { Command, Reply } from "./protocol.js";
+import { type Rejection, rejectionArguments } from "./rejections.js";
+
+export interface MemberOptions extends FeedOptions {
+  /** The member's name, which no other running member may have. The default is unique. */
+  name?: string;
+  /** Where a new group starts. The default is `"start"`, the first event. */
+  start?: "start" | "latest" | Date;
+  /** After how many failures a new group parks an event. By default, there is no limit. */
+  maxDeliveries?: number;
+}
+
+/** The result of a page, which the next poll reports. */
+export interface Settlement {
+  token: string;
+  rejections: readonly Rejection[];
+}
+
+/** The commands of a group member, with their replacements for servers before 0.8.0. */
+export class Member {
+  private readonly name: string;
+  private readonly selection: Command;
+  private maxDeliveries?: number;
+
+  constructor(
+    private readonly group: string,
+    options: MemberOptions,
+  ) {
+    this.name = String(options.name ?? uniqueName());
+    this.selection = [...startArguments(options.start), ...filterArguments(options)];
+    this.maxDeliveries = options.maxDeliveries;
+  }
+
+  poll(connection: Connection, count: number, settlement?: Settlement): Promise<Reply[]> {
+    return this.send(connection, ["COUNT", `${count}`, ...AWAIT_EVENTS], settlement);
+  }
+
+  leave(connection: Connection, settlement?: Settlement): Promise<Reply[]> {
+    return this.send(connection, ["LEAVE"], settlement);
+  }
+
+  /** Protects the current page from timeouts. Returns false if the membership has ended. */
+  async extend(connection: Connection, ms: number): Promise<boolean> {
+    const [reply] = await connection.send([["EGROUP", this.group, "EXTEND", this.name, `${ms}`]]);
+    return Boolean(reply);
+  }
+
+  private async send(
+    connection: Connection,
+    action: Command,
+    settlement?: Settlement,
+  ): Promise<Reply[]> {
+    let canRelease = true;
+    for (;;) {
+      try {
+        return await connection.send([this.command(action, settlement, canRelease)]);
+      } catch (error) {
+        if (!hasCode(error, "INVALIDARG", "TRYAGAIN")) throw error;
+        if (canRelease && error.message.includes("RELEASE")) {
+          canRelease = false;
+        } else if (this.maxDeliveries !== undefined && error.message.includes("'MAXDELIVERIES'")) {
+          await this.createGroupIfMissing(connection);
+          this.maxDeliveries = undefined;
+        } else {
+          throw error;
+        }
+      }
+    }
+  }
+
+  private command(
+    action: Command,
+    settlement: Settlement | undefined,
+    canRelease: boolean,
+  ): Command {
+    const words: Command = ["EFEED", "GROUP", this.group, this.name];
+    if (settlement) {
+      words.push("ACK", settlement.token);
+      for (const rejection of settlement.rejections) {
+        words.push(...rejectionArguments(rejection, canRelease));
+      }
+    }
+    if (this.maxDeliveries !== undefined) words.push("MAXDELIVERIES", `${this.maxDeliveries}`);
+    return [...words, ...action, ...this.selection];
+  }
+
+  private async createGroupIfMissing(connection: Connection): Promise<void> {
+    try {
+      await this.extend(connection, 1); // needs no permission that a member lacks
+    } catch (error) {
+      if (!hasCode(error, "NOTFOUND")) throw error;
+      await connection.send([["EGROUP", this.group, "MAXDELIVERIES", `${this.maxDeliveries}`]]);
+    }
+  }
+}
+
+function uniqueName(): string {
+  return `${hostname()}-${process.pid}-${randomBytes(4).toString("hex")}`;
+}
+
+function startArguments(start: MemberOptions["start"]): Command {
+  if (start === undefined) return [];
+  if (typeof start === "string") return ["FROM", start.toUpperCase()];
+  return ["FROM", "TIME", `${start.getTime()}`];
+}

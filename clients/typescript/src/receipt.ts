@@ -1,0 +1,75 @@
+import { createHash } from "node:crypto";
+import type { Batch } from "./batch.js";
+import type { Call } from "./call.js";
+import { KeyReusedError, SierraError } from "./errors.js";
+import { readVersions } from "./history.js";
+import { parse, stringify } from "./json.js";
+import type { Transaction } from "./transaction.js";
+
+const EVENT_NAME = "RequestCompleted";
+
+/** The payload of a receipt, which the clients of all languages share. */
+export interface Receipt {
+  fingerprint: string | null;
+  result: unknown;
+  versions: Record<string, number | bigint>;
+}
+
+/** The stream that holds the receipt of a request. */
+export class RequestKey {
+  private readonly fingerprint: string | null;
+
+  constructor(
+    private readonly stream: string,
+    request?: string | Uint8Array,
+  ) {
+    if (typeof stream !== "string") throw new TypeError("the option key must be a stream id");
+    this.fingerprint =
+      request === undefined ? null : createHash("sha256").update(request).digest("hex");
+  }
+
+  /** Returns the receipt, unless the request is new or its receipt has expired. */
+  async findReceipt(transaction: Pick<Transaction, "read">): Promise<Receipt | undefined> {
+    const [event] = await transaction.read(this.stream, { last: 1, allowTrimmed: true });
+    if (!event) return undefined;
+    if (event.name === "$erased") {
+      throw new SierraError(
+        `ERASED the request ${this.stream} has completed, but its result was erased`,
+      );
+    }
+    if (event.name !== EVENT_NAME) throw this.sharedStreamError();
+    const receipt = parse(event.payload.toString()) as Receipt;
+    if (receipt.fingerprint !== this.fingerprint) {
+      throw new KeyReusedError(
+        `KEYREUSED the key ${this.stream} belongs to another request: use a new key`,
+      );
+    }
+    return receipt;
+  }
+
+  /** Adds the receipt to a batch, and returns the receipt as a repetition will read it. */
+  async addReceipt(call: Call, batch: Batch, result: unknown): Promise<Receipt> {
+    if (batch.writesTo(this.stream)) throw this.sharedStreamError();
+
+    // The receipt contains the new versions, so they must be certain before the commit.
+    const unread = batch.unconditionalStreams();
+    if (unread.length > 0) {
+      const versions = await readVersions(call, unread);
+      unread.forEach((stream, i) => batch.expect(stream, { version: versions[i], exists: false }));
+    }
+
+    const json = stringify({
+      fingerprint: this.fingerprint,
+      result: result ?? null,
+      versions: Object.fromEntries(batch.predictVersions()),
+    } satisfies Receipt);
+    batch.append(this.stream, [{ name: EVENT_NAME, data: Buffer.from(json) }]);
+    return parse(json) as Receipt;
+  }
+
+  private sharedStreamError(): SierraError {
+    return new SierraError(
+      `INVALIDARG the key ${this.stream} names a stream with other events: give each request its own stream`,
+    );
+  }
+}

@@ -1,0 +1,50 @@
+import { inspect } from "node:util";
+import type { Event } from "./events.js";
+import type { Command } from "./protocol.js";
+
+const MAX_DELAY_MS = 86_400_000;
+const MAX_REASON_LENGTH = 256;
+
+/** Thrown by a handler to receive its event again after a time, at most a day. */
+export class Delay extends Error {
+  constructor(
+    readonly afterMs: number,
+    reason: string,
+  ) {
+    super(reason);
+  }
+}
+
+/** Thrown by a handler to hold back the stream until an operator retries or skips the event. */
+export class Park extends Error {}
+
+/** Returns an event, and the later events of its stream, to the group. */
+export type Rejection = Pick<Event, "partition" | "sequence"> &
+  ({ kind: "released" } | { kind: "failed"; error: unknown });
+
+/** Without `canRelease`, the shortest delay replaces a release, which needs 0.8.0 on all nodes. */
+export function rejectionArguments(rejection: Rejection, canRelease: boolean): Command {
+  const words = ["REJECT", `${rejection.partition}`, `${rejection.sequence}`];
+  if (rejection.kind === "released") {
+    return canRelease
+      ? [...words, "", "RELEASE"]
+      : [...words, "the worker has not begun the event", "DELAY", "1"];
+  }
+  const { error } = rejection;
+  words.push(describe(error).slice(0, MAX_REASON_LENGTH));
+  if (error instanceof Park) {
+    words.push("PARK");
+  } else if (error instanceof Delay) {
+    const delayMs = error.afterMs > 1 ? Math.min(Math.ceil(error.afterMs), MAX_DELAY_MS) : 1;
+    words.push("DELAY", `${delayMs}`);
+  }
+  return words;
+}
+
+function describe(error: unknown): string {
+  try {
+    return String(error);
+  } catch {
+    return inspect(error); // a handler can throw an object without toString
+  }
+}

@@ -1,0 +1,42 @@
+const callbacksOf = new WeakMap<AbortSignal, Set<() => void>>();
+
+function notify(this: AbortSignal): void {
+  callbacksOf.get(this)?.forEach((callback) => callback());
+}
+
+/**
+ * Calls back once the signal has aborted, and returns a function that unsubscribes. All callbacks
+ * of a signal share one listener, because Node.js warns of a leak at the eleventh.
+ */
+export function onAbort(signal: AbortSignal, callback: () => void): () => void {
+  if (signal.aborted) {
+    callback();
+    return () => {};
+  }
+  const callbacks = callbacksOf.get(signal) ?? new Set();
+  if (callbacks.size === 0) {
+    callbacksOf.set(signal, callbacks);
+    signal.addEventListener("abort", notify);
+  }
+  callbacks.add(callback);
+  return () => {
+    callbacks.delete(callback);
+    if (callbacks.size === 0) signal.removeEventListener("abort", notify);
+  };
+}
+
+/** An abort controller that also aborts with any of its parents, until it is unlinked. */
+export class LinkedController extends AbortController {
+  private readonly subscriptions: (() => void)[] = [];
+
+  constructor(...parents: (AbortSignal | undefined)[]) {
+    super();
+    for (const parent of parents) {
+      if (parent) this.subscriptions.push(onAbort(parent, () => this.abort(parent.reason)));
+    }
+  }
+
+  unlink(): void {
+    for (const unsubscribe of this.subscriptions) unsubscribe();
+  }
+}

@@ -1,0 +1,151 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { inTurn, row, setUp } from "./fake-node.mjs";
+
+const ADDED = { name: "Added" };
+
+describe("round trips", () => {
+  test("an append takes one", async (t) => {
+    const { store, node } = await setUp(t);
+    await store.append("a", [ADDED]);
+    await store.append("a", [ADDED, ADDED], { expected: -1n });
+    assert.equal(node.roundTrips.length, 2);
+  });
+
+  for (const length of [1, 12]) {
+    test(`a decision on ${length} streams takes two`, async (t) => {
+      const { store, node } = await setUp(t);
+      node.rows = [row(0)];
+      await store.decide(async (tx) => {
+        await Promise.all(Array.from({ length }, (_, i) => tx.read(`a${i}`)));
+        tx.append("a0", ADDED);
+      });
+      assert.equal(node.roundTrips.length, 2);
+    });
+  }
+
+  test("a user without INFO needs no more", async (t) => {
+    const { store, node } = await setUp(t, { INFO: () => new Error("NOPERM denied") });
+    await store.append("a", [ADDED, ADDED]);
+    assert.equal(node.roundTrips.length, 1);
+  });
+
+  test("a server before 0.7.0 gets no write behind a rejected MULTI", async (t) => {
+    const { store, node } = await setUp(t, {
+      INFO: () => "sierradb_version:0.6.0",
+      MULTI: () => new Error("NOPERM denied"),
+    });
+    await assert.rejects(store.append("a", [ADDED, ADDED]), { code: "NOPERM" });
+    assert.deepEqual(node.received("EAPPEND"), []);
+  });
+});
+
+test("after a conflict, a decision fetches only new events, and sees none of its changes", async (t) => {
+  const { store, node } = await setUp(t, { EXEC: inTurn(new Error("EXECABORT WRONGVER changed")) });
+  node.rows = [row(0), row(1)];
+  const seen = [];
+  await store.decide(async (tx) => {
+    const events = await tx.read("a");
+    seen.push(JSON.stringify(events.map((event) => event.data)));
+    events[0].data.isChanged = true;
+    node.rows = [row(0), row(1), row(2)];
+    tx.append("a", ADDED);
+  });
+  assert.deepEqual(seen, ["[{},{}]", "[{},{},{}]"]);
+  assert.deepEqual(
+    node.received("ESCAN").map(([, , start]) => start),
+    ["0", "2"],
+  );
+});
+
+test("a read waits until a lagging node has the leader's version", async (t) => {
+  const { store, node } = await setUp(t, {
+    ESVER: inTurn(1),
+    ESLIFE: inTurn({ begins: 0, first_version: null, last_version: null }),
+    ESCAN: inTurn({ events: [] }, { events: [row(0)] }),
+  });
+  node.rows = [row(0), row(1), row(2)];
+  assert.deepEqual(
+    (await store.read("a")).map((event) => event.version),
+    [0n, 1n],
+  );
+});
+
+test("a read of the last event is not misled by a concurrent append", async (t) => {
+  const { store, node } = await setUp(t, {
+    ESVER: inTurn(1),
+    ESCAN: inTurn({ has_more: 1, events: [row(2)] }),
+  });
+  node.rows = [row(0), row(1), row(2)];
+  assert.deepEqual(
+    (await store.read("a", { last: 1 })).map((event) => event.version),
+    [1n],
+  );
+});
+
+test("a refusal that rests on reads of different instants is decided again", async (t) => {
+  const { store, node } = await setUp(t);
+  const count = await store.decide(async (tx) => {
+    const first = await tx.read("a");
+    node.rows = [row(0)];
+    assert.equal((await tx.read("b")).length, first.length);
+    return first.length;
+  });
+  assert.equal(count, 1);
+});
+
+test("a finished transaction rejects all use", async (t) => {
+  const { store } = await setUp(t);
+  const { tx, unawaited } = await store.decide((tx) => ({ tx, unawaited: tx.read("a") }));
+  assert.throws(() => tx.append("a", ADDED), /finished/);
+  assert.throws(() => tx.setDeadline("a", 1, ADDED), /finished/);
+  await assert.rejects(tx.read("a"), /finished/);
+  await assert.rejects(unawaited, /finished/);
+});
+
+describe("values", () => {
+  test("a value that JSON would lose is refused", async (t) => {
+    const { store, node } = await setUp(t);
+    for (const value of [
+      NaN,
+      -Infinity,
+      new Map(),
+      new Set(),
+      new Date(NaN),
+      [undefined],
+      Symbol(),
+      Promise.resolve(),
+    ]) {
+      await assert.rejects(
+        store.append("a", [{ ...ADDED, data: { value } }]),
+        /JSON cannot represent/,
+      );
+    }
+    assert.deepEqual(node.roundTrips, []);
+  });
+
+  test("events can be copied and serialized, whatever they contain", async (t) => {
+    const { store, node } = await setUp(t);
+    node.rows = [row(0, { payload: '{"客户":9223372036854775807}', metadata: "raw" })];
+    const [event] = await store.read("a");
+    assert.deepEqual({ ...event }.data, { 客户: 2n ** 63n - 1n });
+    assert.deepEqual(JSON.parse(JSON.stringify(event)), {
+      id: "id-0",
+      stream: "a",
+      version: 0,
+      name: "Added",
+      data: { 客户: "9223372036854775807" },
+      metadata: btoa("raw"),
+      time: "1970-01-01T00:00:00.000Z",
+      partition: 0,
+      sequence: 0,
+    });
+  });
+
+  test("the application's parser reads data and metadata", async (t) => {
+    const { store, node } = await setUp(t, {}, { parse: BigInt });
+    node.rows = [row(0, { payload: "5", metadata: "6" })];
+    const [{ data, meta }] = await store.read("a");
+    assert.deepEqual([data, meta], [5n, 6n]);
+  });
+});

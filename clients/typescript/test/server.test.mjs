@@ -1,0 +1,165 @@
+// Needs a server at STORE_URL.
+import assert from "node:assert/strict";
+import { createHash, randomUUID } from "node:crypto";
+import { after, before, beforeEach, describe, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { createClient } from "redis";
+import { KeyReusedError, Store, TrimmedError } from "sierradb";
+
+const urls = process.env.STORE_URL?.split(",");
+const ADDED = { name: "Added" };
+
+describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
+  let store, redis, stream, key;
+  const send = (...command) => redis.sendCommand(command);
+  const fill = (count, options) => store.append(stream, Array(count).fill(ADDED), options);
+  const versionsOf = (events) => events.map((event) => Number(event.version));
+  const decideOn = (range) => store.decide((tx) => tx.read(stream, range)).then(versionsOf);
+
+  before(async () => {
+    store = await Store.connect(urls);
+    redis = await createClient({ url: urls[0], RESP: 3 }).connect();
+  });
+  after(() => Promise.all([store.close(), redis.close()]));
+  beforeEach(() => {
+    stream = `größe-{${randomUUID()}}`;
+    key = `request-${stream}`;
+  });
+
+  test("racing repetitions store one request, and all get its outcome", async () => {
+    const log = `log-${stream}`;
+    await store.append(log, [ADDED]);
+    async function decision(tx) {
+      assert.deepEqual(await tx.read(stream), []);
+      tx.append(stream, ADDED, { ...ADDED, metadata: "own" });
+      tx.append(log, ADDED);
+      return new Date(0);
+    }
+    const options = { key, fingerprint: "客户", metadata: { trace: 1 } };
+    const outcomes = await Promise.all(
+      Array.from({ length: 8 }, () => store.execute(decision, options)),
+    );
+
+    const result = "1970-01-01T00:00:00.000Z";
+    assert.equal(outcomes.filter((outcome) => !outcome.repeated).length, 1);
+    for (const outcome of outcomes) {
+      assert.equal(outcome.result, result);
+      assert.deepEqual(outcome.versions, { [stream]: 1n, [log]: 1n });
+    }
+    assert.deepEqual(
+      (await store.read(stream)).map((event) => event.meta),
+      [{ trace: 1 }, "own"],
+    );
+    const [receipt] = await store.read(key);
+    const fingerprint = createHash("sha256").update("客户").digest("hex");
+    assert.deepEqual(receipt.data, { fingerprint, result, versions: { [stream]: 1, [log]: 1 } });
+    await assert.rejects(store.execute(decision, { key, fingerprint: "other" }), KeyReusedError);
+  });
+
+  test("an erased receipt blocks its key, and an expired receipt frees it", async () => {
+    assert.equal((await store.execute(() => {}, { key })).result, null);
+    assert.equal((await store.execute(() => 2, { key })).result, null);
+    assert.equal(await store.erase(key), 1);
+    await assert.rejects(
+      store.execute(() => 3, { key }),
+      { code: "ERASED" },
+    );
+    await send("ETRIM", key, "KEEP", "0");
+    assert.equal((await store.execute(() => 4, { key })).result, 4);
+  });
+
+  test("a key needs its own stream with the decision's tag", async () => {
+    const decision = (tx) => tx.append(stream, ADDED);
+    await assert.rejects(store.execute(decision, { key: randomUUID() }), /tag/);
+    await assert.rejects(store.execute(decision, { key: stream }), /own stream/);
+    assert.deepEqual(await store.read(stream), []);
+  });
+
+  test("a repeated event id succeeds with a warning", async (t) => {
+    const warn = t.mock.method(console, "warn", () => {});
+    const id = randomUUID();
+    for (const expectedWarnings of [0, 1]) {
+      const { versions } = await store.execute(async (tx) => {
+        await tx.read(stream);
+        tx.append(stream, { ...ADDED, id });
+      });
+      assert.equal(versions[stream], 0n);
+      const warnings = warn.mock.calls.filter((call) => /request key/.test(call.arguments[0]));
+      assert.equal(warnings.length, expectedWarnings);
+    }
+  });
+
+  test("ranges span pages, and only their own events must remain", async () => {
+    await fill(600);
+    await fill(600);
+    assert.equal((await decideOn()).length, 1200);
+    assert.equal((await decideOn({ last: 1100 }))[0], 100);
+    await send("ETRIM", stream, "KEEP", "2");
+    assert.deepEqual(await decideOn({ after: 1197n }), [1198, 1199]);
+    assert.deepEqual(await decideOn({ last: 2 }), [1198, 1199]);
+    assert.deepEqual(await decideOn({ after: 1198n, last: 5 }), [1199]);
+    assert.deepEqual(await decideOn({ after: 1199n }), []);
+    for (const range of [{}, { after: 1196n }, { last: 3 }]) {
+      await assert.rejects(decideOn(range), TrimmedError);
+    }
+  });
+
+  test("a deleted stream is empty, continues its versions, and outdates snapshots", async () => {
+    await fill(2);
+    await send("ETRIM", stream, "ALL");
+    assert.equal(await fill(2, { expected: -1n }), 3n);
+    await assert.rejects(fill(2, { expected: -1n }), { current: 3n, stream });
+    assert.deepEqual(await decideOn(), [2, 3]);
+    assert.deepEqual(await decideOn({ last: 5 }), [2, 3]);
+    await assert.rejects(decideOn({ after: 1n }), TrimmedError);
+  });
+
+  test("a further attempt forgets trimmed and deleted events", async () => {
+    await fill(2);
+    const changes = [
+      () => fill(1).then(() => send("ETRIM", stream, "KEEP", "2")),
+      () => send("ETRIM", stream, "ALL"),
+    ];
+    const seen = [];
+    await store.decide(async (tx) => {
+      seen.push(versionsOf(await tx.read(stream, { allowTrimmed: true })));
+      await changes.shift()?.();
+      tx.append(stream, ADDED);
+    });
+    assert.deepEqual(seen, [[0, 1], [1, 2], []]);
+  });
+
+  test("a deadline fires, and reaches a follower", async () => {
+    await store.decide(async (tx) => {
+      await tx.read(stream);
+      tx.setDeadline(stream, 1, { name: "Due", data: Uint8Array.of(0, 255) });
+    });
+    for await (const { events } of store.follow("", { name: stream, prefixes: [stream] })) {
+      if (events.length === 0) continue;
+      assert.deepEqual([events[0].stream, events[0].payload], [stream, Buffer.of(0, 255)]);
+      break;
+    }
+  });
+
+  test("only a new group takes the options, and the next worker gets the unbegun events", async () => {
+    const name = randomUUID();
+    const group = async () => (await send("ESUBS", "GROUPS")).find((each) => each.group === name);
+    const handled = [];
+    function handleOne(options) {
+      const stop = new AbortController();
+      const handler = (event) => {
+        handled.push(event);
+        stop.abort();
+      };
+      return store.work(name, handler, { ...options, prefixes: [stream], signal: stop.signal });
+    }
+    await fill(1);
+    const first = handleOne({ start: "latest", maxDeliveries: 3 });
+    while (!(await group())?.members.length) await Promise.race([first, sleep(50)]);
+    await fill(3);
+    await first;
+    await handleOne({ start: new Date(0), maxDeliveries: 7 });
+    assert.deepEqual(versionsOf(handled), [1, 2]);
+    assert.equal((await group()).max_deliveries, 3);
+  });
+});

@@ -1,0 +1,24 @@
+// Compiled by run-all, but never run.
+import type { Event, Store, Transaction } from "sierradb";
+
+type Order = { name: "Placed"; data: { total: number } } | { name: "Paid"; data: string };
+
+export async function results(store: Store<Order>): Promise<[Date, string, null]> {
+  const withoutKey = await store.execute(() => ({ at: new Date() }));
+  const withKey = await store.execute(() => ({ at: new Date() }), { key: "request" });
+  const empty = await store.execute(async () => {}, { key: "request" });
+  return [withoutKey.result.at, withKey.result.at, empty.result];
+}
+
+export function appends(tx: Transaction<Order>): void {
+  // @ts-expect-error: the data belongs to another event type
+  tx.append("order", { name: "Placed", data: "card" });
+}
+
+export async function handlers(store: Store<Order>): Promise<void> {
+  const send = (event: Event<Order>, copies = 1) => event.name.repeat(copies);
+  await store.work("group", "member", send, { names: ["Paid"] });
+  await store.work("group", "member", (event) => event.name === "Placed" && event.data.total);
+  await store.work("group", "member", (_, signal) => signal.aborted, { timeoutMs: 1 });
+  await store.work("group", (_, signal) => signal.aborted);
+}
