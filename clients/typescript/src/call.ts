@@ -102,8 +102,7 @@ export class Call {
         return replies[replies.length - 1];
       } catch (error) {
         if (error instanceof Interrupted) {
-          // The write may still wait in a buffer, and must not be sent after the call.
-          if (isSent) connection.close();
+          if (isSent) this.abandon(connection);
           mayBeStored ||= isSent;
           break;
         }
@@ -118,6 +117,12 @@ export class Call {
       }
     }
     throw new RetryTimeoutError(mayBeStored, failure ?? this.ending?.reason);
+  }
+
+  /** An unanswered write may still wait in a buffer, and must not be sent after its call. */
+  private abandon(connection: Connection): void {
+    this.channel.failOver(connection);
+    connection.close(new Error("another call on the connection was cancelled"));
   }
 
   private recover(failed: Connection, error: SierraError, previous?: SierraError): Promise<void> {

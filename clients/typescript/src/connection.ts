@@ -1,14 +1,10 @@
-import { createClient, ErrorReply, type RedisClientOptions } from "redis";
+import { createClient, ErrorReply, type RedisClientOptions, RESP_TYPES } from "redis";
 import type { Endpoint } from "./endpoints.js";
 import { errorOf, hasCode, isTransient, SierraError } from "./errors.js";
 import type { Command, Reply } from "./protocol.js";
 
-// node-redis 5.0 does not export these RESP type markers.
-const BLOB_STRING = "$".charCodeAt(0);
-const MAP = "%".charCodeAt(0);
-
 const COMMAND_OPTIONS = {
-  typeMapping: { [BLOB_STRING]: Buffer, [MAP]: Array },
+  typeMapping: { [RESP_TYPES.BLOB_STRING]: Buffer, [RESP_TYPES.MAP]: Array },
   timeout: undefined, // would drop single commands from a transaction
 };
 
@@ -70,7 +66,7 @@ export class Connection {
 
   /** Closes the connection once all requests have their replies. */
   drain(): void {
-    if (this.pending.size === 0) this.close();
+    if (this.pending.size === 0 || this.state === "opening") this.close();
     else this.state = "draining";
   }
 
@@ -91,19 +87,12 @@ export class Connection {
     if (this.state === "opening") this.state = "ready";
   }
 
-  /** Returns false if the user may run no command that reveals the server's version. */
+  /** Looks for an argument that 0.7.0 has added, because many users may not run INFO. */
   private async isAtLeastVersion07(): Promise<boolean> {
-    const info = await this.probe(["INFO", "server"]);
-    if (info !== undefined) return /^sierradb_version:(?!0\.[0-6]\.)/m.test(String(info));
-    return (await this.probe(["EGROUP", "HELP"])) !== undefined; // new in 0.7.0
-  }
-
-  private async probe(command: Command): Promise<Reply | undefined> {
     try {
-      const [reply] = await this.send([command]);
-      return reply;
+      return contains(await this.send([["COMMAND", "DOCS", "EGROUP"]]), "START");
     } catch (error) {
-      if (!isTransient(error) && hasCode(error, "NOPERM", "INVALIDARG", "ERR")) return undefined;
+      if (!isTransient(error) && hasCode(error, "NOPERM", "INVALIDARG", "ERR")) return false;
       throw error;
     }
   }
@@ -147,4 +136,8 @@ function translate(cause: unknown): SierraError {
   // A host with several addresses fails with an AggregateError, which has no message.
   const details = cause instanceof AggregateError ? cause.errors.join(", ") : String(cause);
   return new SierraError(`CONNECTION ${details}`, { cause });
+}
+
+function contains(reply: Reply, word: string): boolean {
+  return Array.isArray(reply) ? reply.some((item) => contains(item, word)) : String(reply) === word;
 }

@@ -70,9 +70,9 @@ describe("failover", () => {
 
   test("connect skips a node that drops the login, and reports a wrong password", async (t) => {
     const { node } = await setUp(t);
-    const broken = await FakeNode.start(t, { INFO: () => DISCONNECT });
+    const broken = await FakeNode.start(t, { COMMAND: () => DISCONNECT });
     await (await Store.connect([broken.url, node.url])).close();
-    assert.equal(node.received("INFO").length, 1);
+    assert.equal(node.received("COMMAND").length, 1);
 
     const refuse = () => new Error("WRONGPASS invalid username-password pair");
     const locked = await FakeNode.start(t, { AUTH: refuse, HELLO: refuse });

@@ -24,15 +24,15 @@ describe("round trips", () => {
     });
   }
 
-  test("a user without INFO needs no more", async (t) => {
-    const { store, node } = await setUp(t, { INFO: () => new Error("NOPERM denied") });
+  test("a server that hides its version gets an empty transaction first", async (t) => {
+    const { store, node } = await setUp(t, { COMMAND: () => new Error("NOPERM denied") });
     await store.append("a", [ADDED, ADDED]);
-    assert.equal(node.roundTrips.length, 1);
+    assert.equal(node.roundTrips.length, 2);
   });
 
   test("a server before 0.7.0 gets no write behind a rejected MULTI", async (t) => {
     const { store, node } = await setUp(t, {
-      INFO: () => "sierradb_version:0.6.0",
+      COMMAND: () => ({ egroup: { arguments: [{ token: "LATEST" }] } }),
       MULTI: () => new Error("NOPERM denied"),
     });
     await assert.rejects(store.append("a", [ADDED, ADDED]), { code: "NOPERM" });

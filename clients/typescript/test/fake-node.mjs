@@ -92,8 +92,8 @@ export class FakeNode {
   #reply([name, , start]) {
     const last = this.rows.at(-1)?.[0] ?? null;
     switch (name) {
-      case "INFO":
-        return "sierradb_version:0.7.0\r\n";
+      case "COMMAND":
+        return { egroup: { arguments: [{ token: "START" }] } };
       case "ESVER":
         return last;
       case "ESLIFE":
