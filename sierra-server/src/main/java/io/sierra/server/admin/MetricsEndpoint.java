@@ -76,7 +76,7 @@ final class MetricsEndpoint {
         StoreMetrics.addTo(families, node, events);
         DeadlineMetrics.addTo(families, node);
         GroupMetrics.addTo(families, groups, node);
-        PollerMetrics.addTo(families, status.metrics().pollers(), node);
+        PollerMetrics.addTo(families, status.metrics().pollers(), node, groups.clock().nanoTime());
         StreamGroupMetrics.addTo(families, workers.get());
         ClusterStatus cluster = node.clusterStatus();
         if (cluster != null) {

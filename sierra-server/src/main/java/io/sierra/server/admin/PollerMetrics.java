@@ -16,14 +16,13 @@ final class PollerMetrics {
 
     private PollerMetrics() {}
 
-    static void addTo(MetricFamilyBuilder out, PollerRegistry pollers, Node node) {
-        long now = System.nanoTime();
+    static void addTo(MetricFamilyBuilder out, PollerRegistry pollers, Node node, long nowNanos) {
         boolean isLagKnown = PartitionEnds.areKnown(node);
         long[] ends = node.reader().nearby().watermarks(node.partitioning());
         ConsumerLag lag = new ConsumerLag(node.reader().nearby(), ends);
         Map<Labels, Number> lags = new TreeMap<>();
         Map<Labels, Number> idleTimes = new TreeMap<>();
-        pollers.statuses(now)
+        pollers.statuses(nowNanos)
                 .limit(MAX_POLLERS)
                 .forEach(poller -> {
                     String group = Objects.requireNonNullElse(poller.group(), "");
@@ -31,7 +30,7 @@ final class PollerMetrics {
                     if (isLagKnown) {
                         lags.put(labels, lag.of(poller.progress(ends)));
                     }
-                    idleTimes.put(labels, poller.idleNanos(now) / 1e9);
+                    idleTimes.put(labels, poller.idleNanos(nowNanos) / 1e9);
                 });
         out.gauges(
                 "poller_lag_events",

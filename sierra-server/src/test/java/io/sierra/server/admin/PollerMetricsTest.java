@@ -29,7 +29,7 @@ final class PollerMetricsTest {
         MetricFamilyBuilder families = new MetricFamilyBuilder();
 
         try (FakeNode node = new FakeNode()) {
-            PollerMetrics.addTo(families, registry, node);
+            PollerMetrics.addTo(families, registry, node, System.nanoTime());
         }
 
         assertThat(families.snapshots())

@@ -26,6 +26,7 @@ final class Delivery {
             fail();
         } else if (result.isRejection()) {
             event.requestedWaits++;
+            event.requestedDelayMillis = result.delayMillis();
         }
     }
 

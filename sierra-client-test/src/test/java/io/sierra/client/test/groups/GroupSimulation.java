@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.function.Executable;
@@ -96,13 +97,13 @@ public final class GroupSimulation {
                 .toList();
     }
 
-    /**
-     * Appends a burst of failing streams at first, and later has a short outage of all handlers.
-     */
+    /** Appends a burst of failing streams at first, and later causes shorter failures. */
     private void failMany() {
         if (!hadBurst) {
             hadBurst = true;
             appendBurst();
+        } else if (Choices.oneIn(4)) {
+            mixFirstAndRepeatedRetries();
         } else {
             model.usualOutcome = Choices.oneOf(List.of(Outcome.FAILURE, Outcome.DELAY));
             model.note("an outage begins");
@@ -116,7 +117,12 @@ public final class GroupSimulation {
         List<Outcome> script =
                 Collections.nCopies(
                         Choices.between(1, 3),
-                        Choices.oneOf(List.of(Outcome.FAILURE, Outcome.DELAY, Outcome.PARK)));
+                        Choices.oneOf(
+                                List.of(
+                                        Outcome.FAILURE,
+                                        Outcome.DELAY,
+                                        Outcome.LONG_DELAY,
+                                        Outcome.PARK)));
         boolean isOutage = setup.burstStreams() >= Model.OUTAGE_STREAMS;
         if (isOutage) {
             exhaustDeliveries(BUSY_STREAMS + setup.burstStreams() + 1);
@@ -125,9 +131,23 @@ public final class GroupSimulation {
             model.append(BUSY_STREAMS + i, script);
         }
         if (isOutage) {
-            Scheduler.sleep(2_000);
+            TrackedEvent last = model.events.getLast();
+            Scheduler.await(() -> last.rejections > 0, TimeUnit.SECONDS.toNanos(10));
+            Scheduler.sleep(500);
             operator.inspectFailures();
             exhaustDeliveries(BUSY_STREAMS + setup.burstStreams() + 2);
+        }
+    }
+
+    /** Lets some events fail once, while the retries of many other streams are due. */
+    private void mixFirstAndRepeatedRetries() {
+        int stream = Setup.LARGE_BURST + model.events.size();
+        for (int i = 0; i < 16; i++) {
+            model.append(stream++, Collections.nCopies(4, Outcome.DELAY));
+        }
+        for (int i = 0; i < 6; i++) {
+            Scheduler.sleep(120);
+            model.append(stream++, List.of(Outcome.DELAY));
         }
     }
 

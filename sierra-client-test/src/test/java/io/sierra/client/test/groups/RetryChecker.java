@@ -9,6 +9,9 @@ final class RetryChecker {
     private final Model model;
     private long previousRetries;
 
+    /** True if the previous page had only a repeated retry, although a first retry was due. */
+    private boolean isTurnOfFirstRetry;
+
     RetryChecker(Model model) {
         this.model = model;
     }
@@ -29,29 +32,43 @@ final class RetryChecker {
                         .filter(event -> event.rejections > 0 || event.possibleFailures > 0)
                         .count();
 
-        Set<Integer> repeating =
+        if (!model.setup.hasSubscribers()) {
+            checkOrder(retries, polledMillis);
+        }
+    }
+
+    /** One repeated retry may overtake the first retries, but not in two pages in a row. */
+    private void checkOrder(List<TrackedEvent> retries, long polledMillis) {
+        List<TrackedEvent> repeated =
                 retries.stream()
                         .filter(event -> event.rejections > 1 && !event.wasResumed)
-                        .map(event -> event.partitionId)
-                        .collect(Collectors.toSet());
-        if (!repeating.isEmpty() && !model.setup.hasSubscribers()) {
-            for (TrackedEvent event : model.events) {
-                if (repeating.contains(event.partitionId) && isFirstRetryDue(event, polledMillis)) {
-                    Rule.FAIR_RETRIES.check(
-                            page.contains(event),
-                            "the first retry of",
-                            event,
-                            "waits behind",
-                            retries);
-                }
-            }
+                        .toList();
+        if (repeated.isEmpty()) {
+            isTurnOfFirstRetry = false;
+            return;
         }
+        List<TrackedEvent> waiting =
+                model.events.stream()
+                        .filter(event ->
+                                isFirstRetryDue(event, polledMillis) && !retries.contains(event))
+                        .toList();
+        Set<Integer> partitions =
+                waiting.stream().map(event -> event.partitionId).collect(Collectors.toSet());
+        long overtaking =
+                repeated.stream().filter(event -> partitions.contains(event.partitionId)).count();
+        Rule.FAIR_RETRIES.check(
+                overtaking <= (isTurnOfFirstRetry ? 0 : 1),
+                "the first retries",
+                waiting,
+                "wait behind",
+                repeated);
+        isTurnOfFirstRetry = overtaking > 0 && previousRetries == 1;
     }
 
     private boolean isFirstRetryDue(TrackedEvent event, long millis) {
         Setup setup = model.setup;
         long backoffMillis = setup.backoffMillis() * (setup.maxDeliveries() == 2 ? 600L : 1L);
-        long delayMillis = event.requestedWaits > 0 ? Outcome.DELAY_MILLIS : backoffMillis;
+        long delayMillis = event.requestedWaits > 0 ? event.requestedDelayMillis : backoffMillis;
         return event.rejections == 1
                 && !event.isDone
                 && !event.wasParkRequested

@@ -34,6 +34,9 @@ record Setup(
     static Setup of(long seed) {
         boolean isDay = Math.floorMod(seed, 1_000) == DAY_SEED;
         boolean isLarge = Math.floorMod(seed, 1_000) == LARGE_STATE_SEED;
+        boolean hasOutage = Choices.oneIn(30);
+        int burstStreams = hasOutage ? Model.OUTAGE_STREAMS + 10 : Choices.between(2, 10);
+        int backoffMillis = hasOutage ? 2 : Choices.oneOf(List.of(2, 100));
         return new Setup(
                 /* nodes= */ isDay || isLarge ? 3 : Choices.oneOf(List.of(1, 2, 2, 3, 3)),
                 /* partitions= */ Choices.between(2, 6),
@@ -42,15 +45,10 @@ record Setup(
                 /* locksPerSwitch= */ isDay ? 1_000 : Choices.oneOf(List.of(10, 100, 1_000)),
                 /* timeoutMillis= */ isDay || isLarge ? 45_000 : 4_000,
                 /* maxDeliveries= */ isDay ? 5 : Choices.oneOf(List.of(0, 2, 3, 5)),
-                /* backoffMillis= */ isDay || isLarge ? 1_000 : Choices.oneOf(List.of(2, 100)),
+                /* backoffMillis= */ isDay || isLarge ? 1_000 : backoffMillis,
                 /* hasSubscribers= */ Choices.oneIn(4),
                 /* hasFaults= */ Choices.oneIn(2),
-                /* burstStreams= */ isLarge ? LARGE_BURST : randomBurst(),
+                /* burstStreams= */ isLarge ? LARGE_BURST : burstStreams,
                 /* idleHours= */ isDay ? 24 : 0);
-    }
-
-    /** A few bursts are large enough to count as an outage. */
-    private static int randomBurst() {
-        return Choices.oneIn(25) ? 110 : Choices.between(2, 10);
     }
 }

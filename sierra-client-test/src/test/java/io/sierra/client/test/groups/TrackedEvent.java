@@ -31,6 +31,8 @@ final class TrackedEvent {
     /** The rejections with {@code DELAY} or {@code PARK}. */
     int requestedWaits;
 
+    long requestedDelayMillis;
+
     /** The rejections that a server has confirmed, and how many of these were failures. */
     int confirmedRejections;
 
