@@ -118,10 +118,10 @@ func (b *batch) handle(ctx context.Context, event Event) {
 
 	_, chosen := errors.AsType[*redeliveryError](err)
 	switch {
-	case chosen:
-		b.reject(event, err)
 	case timedOut:
 		b.fail(ctx, event, fmt.Errorf("the handler exceeded its timeout of %v", b.timeout), "result", err)
+	case chosen:
+		b.reject(event, err)
 	case err != nil && ctx.Err() != nil: // stopping the worker is no failure of the event
 		b.reject(event, nil)
 	case err != nil:

@@ -11,14 +11,14 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// clientCheckInterval is how often a consumer checks whether the client of New has been closed.
-const clientCheckInterval = time.Second
+// pingTimeout limits the check for a closed client, which fails at once.
+const pingTimeout = 250 * time.Millisecond
 
 // New returns a store for the server of a go-redis client. Prefer [Connect], which accepts several nodes.
 //
-// Given a [*redis.Client], the store opens its own connections with the client's options, but without its hooks. Closing
-// the client ends [Store.Follow] and [Store.Work]. Any other implementation, such as a struct that embeds a client,
-// carries the store's requests itself, with its own pool, timeouts and hooks.
+// Given a [*redis.Client], the store opens its own connections with the client's options and pipeline hooks, and works
+// until the store or the client is closed. Any other implementation carries the store's requests itself, with its own
+// pool and timeouts.
 func New(client redis.Cmdable) *Store {
 	if client, ok := client.(*redis.Client); ok {
 		store := newStore(clusterOf(client))
@@ -34,8 +34,13 @@ func New(client redis.Cmdable) *Store {
 var clientClusters sync.Map
 
 func clusterOf(client *redis.Client) *cluster {
-	key, options := weak.Make(client), client.Options()
-	shared, loaded := clientClusters.LoadOrStore(key, newCluster(options.PoolSize, newNode(*options)))
+	key, options := weak.Make(client), *client.Options()
+	open := func(block time.Duration) connection {
+		s := newSocket(&options, block)
+		s.origin = key
+		return s
+	}
+	shared, loaded := clientClusters.LoadOrStore(key, newCluster(options.PoolSize, &node{open: open}))
 	if !loaded {
 		runtime.AddCleanup(client, func(c *cluster) {
 			clientClusters.Delete(key)
@@ -45,21 +50,46 @@ func clusterOf(client *redis.Client) *cluster {
 	return shared.(*cluster)
 }
 
-// watchOrigin closes the store if the application closes the client of New before stop is called.
-func (s *Store) watchOrigin() (stop func()) {
-	if s.origin == nil {
-		return func() {}
+// isClientClosed reports whether the application has closed a client. Only a command reveals that, but the command
+// leaves a connection in the client's pool, and a client that has a connection is open.
+func isClientClosed(ctx context.Context, client *redis.Client) bool {
+	if client.PoolStats().TotalConns > 0 {
+		return false
 	}
-	ctx, cancel := context.WithCancel(s.lifetime)
-	go func() {
-		for sleep(ctx, clientCheckInterval) {
-			// Only a command reveals a closed client, but a client that has a connection is open.
-			if s.origin.PoolStats().TotalConns == 0 && errors.Is(s.origin.Ping(ctx).Err(), redis.ErrClosed) {
-				_ = s.Close() // never fails
-			}
-		}
-	}()
-	return cancel
+	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
+	defer cancel()
+	done := make(chan error, 1)
+	go func() { done <- client.Ping(ctx).Err() }()
+	select {
+	case err := <-done:
+		return errors.Is(err, redis.ErrClosed)
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// hookedPipeline returns a pipeline that passes the hooks of origin, which may be nil, and then runs on target.
+func hookedPipeline(origin, target *redis.Client) redis.Pipeliner {
+	if origin == nil {
+		return target.Pipeline()
+	}
+	hooks := origin.Conn() // has a copy of the hooks, and never gets to take a connection
+	hooks.AddHook(redirect{target})
+	return hooks.Pipeline()
+}
+
+// redirect is a last hook that runs pipelines on another client.
+type redirect struct{ target *redis.Client }
+
+func (redirect) DialHook(next redis.DialHook) redis.DialHook { return next }
+
+func (redirect) ProcessHook(next redis.ProcessHook) redis.ProcessHook { return next }
+
+func (r redirect) ProcessPipelineHook(redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return func(ctx context.Context, commands []redis.Cmder) error {
+		_, err := r.target.Pipelined(ctx, func(pipe redis.Pipeliner) error { return pipe.BatchProcess(ctx, commands...) })
+		return err
+	}
 }
 
 // A borrowedClient is a connection through a client whose settings the store cannot copy.
@@ -72,7 +102,7 @@ func (b borrowedClient) roundTrip(ctx context.Context, commands []command) ([]an
 	}
 	done := make(chan result, 1)
 	go func() { // go-redis ignores the context while it reads
-		replies, err := pipeline(ctx, b.client, commands)
+		replies, err := pipeline(ctx, b.client.Pipeline(), commands)
 		done <- result{replies, err}
 	}()
 	select {
@@ -86,8 +116,8 @@ func (b borrowedClient) roundTrip(ctx context.Context, commands []command) ([]an
 	}
 }
 
-// guardsTransactions reports false, because each request may reach another server.
-func (borrowedClient) guardsTransactions(context.Context) (bool, error) { return false, nil }
+// guard assumes an old server, because each request may reach another server.
+func (borrowedClient) guard() *multiGuard { return &multiGuard{probed: true} }
 
 func (borrowedClient) close() {}
 

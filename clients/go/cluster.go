@@ -36,7 +36,8 @@ type node struct {
 
 	// Guarded by cluster.mu.
 	idle        []connection
-	silentSince time.Time // the start of the first abandoned request since the last reply
+	silence     time.Duration // for how long abandoned requests have waited since the last reply
+	abandonedAt time.Time
 	avoidUntil  time.Time
 }
 
@@ -82,8 +83,8 @@ func (c *cluster) put(n *node, conn connection) {
 func (c *cluster) replied(n *node, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	n.silentSince, n.avoidUntil = time.Time{}, time.Time{}
-	if classify(err) != permanent {
+	n.silence, n.avoidUntil = 0, time.Time{}
+	if isRetryable(err) {
 		c.moveFrom(n)
 	}
 }
@@ -102,16 +103,29 @@ func (c *cluster) disconnected(n *node, err error) {
 }
 
 // abandoned records a request whose caller gave up. Otherwise, callers with short deadlines would never fail over.
-func (c *cluster) abandoned(n *node, start time.Time) {
+func (c *cluster) abandoned(n *node, waited time.Duration) {
 	c.mu.Lock()
-	if n.silentSince.IsZero() {
-		n.silentSince = start
-	}
-	silence := time.Since(n.silentSince)
+	n.silence += min(waited, time.Since(n.abandonedAt)) // concurrent waits count once
+	n.abandonedAt = time.Now()
+	silence := n.silence
 	c.mu.Unlock()
 	if silence >= abandonedSilence {
 		c.disconnected(n, os.ErrDeadlineExceeded)
 	}
+}
+
+// lagged records that a node's replica is too far behind to answer a read.
+func (c *cluster) lagged(n *node) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.moveFrom(n)
+}
+
+// avoids reports whether the store has left a node because of its silence.
+func (c *cluster) avoids(n *node) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.nodes[c.current] != n && time.Now().Before(n.avoidUntil)
 }
 
 // moveFrom moves to the next node that is not quarantined, unless another request has already left the failed node. It

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"sync/atomic"
 	"time"
+	"weak"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
@@ -24,8 +26,7 @@ type command = []any
 type connection interface {
 	// roundTrip pipelines commands once, and returns their replies or the first error. It returns when ctx ends.
 	roundTrip(ctx context.Context, commands []command) ([]any, error)
-	// guardsTransactions reports whether the server is known to reject the commands that follow a rejected MULTI.
-	guardsTransactions(ctx context.Context) (bool, error)
+	guard() *multiGuard
 	// close is safe to call at any time, from any goroutine.
 	close()
 	isClosed() bool
@@ -34,11 +35,11 @@ type connection interface {
 // A socket is a connection that the store owns. Each socket has a go-redis client to itself, because closing the client
 // is the only way to interrupt a request.
 type socket struct {
-	client  *redis.Client
-	closed  atomic.Bool
-	ready   atomic.Bool // whether the handshake is complete, before which no request is sent
-	probed  bool        // whether guarded has been determined since the handshake
-	guarded bool
+	client *redis.Client
+	closed atomic.Bool
+	ready  atomic.Bool // whether the handshake is complete, before which no request is sent
+	multi  multiGuard
+	origin weak.Pointer[redis.Client] // the client of New, whose hooks see the requests
 }
 
 // newSocket returns a socket that connects on first use, and whose commands block for at most the given time.
@@ -61,7 +62,7 @@ func newSocket(settings *redis.Options, block time.Duration) *socket {
 				return err
 			}
 		}
-		s.probed = false
+		s.multi = multiGuard{}
 		s.ready.Store(true)
 		return nil
 	}
@@ -116,7 +117,7 @@ func (s *socket) roundTrip(ctx context.Context, commands []command) ([]any, erro
 		return nil, &connectionError{cause: err}
 	}
 	stop := context.AfterFunc(ctx, s.close)
-	replies, err := pipeline(ctx, s.client, commands)
+	replies, err := pipeline(ctx, hookedPipeline(s.origin.Value(), s.client), commands)
 	if !stop() {
 		s.close() // the interruption may not have run yet, and must not hit the next request
 	}
@@ -130,16 +131,7 @@ func (s *socket) roundTrip(ctx context.Context, commands []command) ([]any, erro
 	return replies, err
 }
 
-func (s *socket) guardsTransactions(ctx context.Context) (bool, error) {
-	if !s.probed {
-		guarded, err := probeGuard(ctx, s)
-		if err != nil {
-			return false, err
-		}
-		s.probed, s.guarded = true, guarded
-	}
-	return s.guarded, nil
-}
+func (s *socket) guard() *multiGuard { return &s.multi }
 
 func (s *socket) close() {
 	if !s.closed.Swap(true) {
@@ -155,14 +147,16 @@ type singleAttempt struct{ *redis.Cmd }
 func (singleAttempt) NoRetry() bool { return true }
 
 // pipeline sends commands through go-redis, and converts the first error.
-func pipeline(ctx context.Context, client redis.Cmdable, commands []command) ([]any, error) {
-	pipe := client.Pipeline()
+func pipeline(ctx context.Context, pipe redis.Pipeliner, commands []command) ([]any, error) {
 	results := make([]*redis.Cmd, len(commands))
 	for i, words := range commands {
 		results[i] = redis.NewCmd(ctx, words...)
 		_ = pipe.Process(ctx, singleAttempt{results[i]}) // only queues the command
 	}
 	if _, err := pipe.Exec(ctx); err != nil && err != redis.Nil {
+		if ranOutsideTransaction(results) {
+			return nil, &RetryTimeoutError{OutcomeUnknown: true, cause: convertError(err)}
+		}
 		return nil, convertError(err)
 	}
 	replies := make([]any, len(results))
@@ -174,6 +168,14 @@ func pipeline(ctx context.Context, client redis.Cmdable, commands []command) ([]
 		replies[i] = reply
 	}
 	return replies, nil
+}
+
+// ranOutsideTransaction reports whether the server has rejected MULTI, and yet executed a later command. Despite the
+// multiGuard, that can happen behind a proxy if a connected user loses the permission.
+func ranOutsideTransaction(results []*redis.Cmd) bool {
+	_, rejected := errors.AsType[redis.Error](results[0].Err())
+	executed := func(result *redis.Cmd) bool { return result.Val() != nil }
+	return rejected && results[0].Name() == "multi" && slices.ContainsFunc(results[1:], executed)
 }
 
 func convertError(err error) error {

@@ -213,7 +213,7 @@ func TestWrongPasswordIsFinal(t *testing.T) {
 }
 
 func TestInvalidURLsHideThePassword(t *testing.T) {
-	for _, urls := range [][]string{nil, {""}, {"redis://ada:secret@host:port"}, {"http://ada:secret@host"}} {
+	for _, urls := range [][]string{nil, {""}, {"redis://ada:secret@host:port"}, {"redis://ada:/secret@host"}} {
 		_, err := Connect(urls...)
 		equal(t, strings.Contains(errorAs[*Error](t, err).Message, "secret"), false)
 	}
@@ -223,11 +223,11 @@ func TestStoresOfOneClientShareTheirOwnConnections(t *testing.T) {
 	server := startServer(t, nil, nil)
 	client := redis.NewClient(&redis.Options{Addr: server.address, ClientName: "shop", ReadTimeout: time.Minute})
 	defer client.Close()
+	errorIs(t, client.Ping(t.Context()).Err(), nil)
 	for range 3 {
 		must(New(client).Append(t.Context(), "a", Any, added))
 	}
-	equal(t, server.connections.Load(), 1)
-	equal(t, client.PoolStats().TotalConns, 0)
+	equal(t, server.connections.Load(), 2)
 	contains(t, server.hello.Load().(string), "shop")
 
 	New(client).Close()
@@ -237,20 +237,61 @@ func TestStoresOfOneClientShareTheirOwnConnections(t *testing.T) {
 func TestConnectionsEndWithAnUnreachableClient(t *testing.T) {
 	server := startServer(t, nil, nil)
 	must(New(redis.NewClient(&redis.Options{Addr: server.address})).Append(t.Context(), "a", Any, added))
-	for ctx := within(t, 30*time.Second); len(server.disconnected) == 0 && sleep(ctx, time.Millisecond); {
+	for ctx := within(t, 30*time.Second); len(server.disconnected) < 2 && sleep(ctx, time.Millisecond); {
 		runtime.GC()
 	}
-	equal(t, len(server.disconnected) > 0, true)
+	equal(t, len(server.disconnected) >= 2, true) // the client's connection and the store's
 }
 
-func TestClosingTheClientEndsItsConsumers(t *testing.T) {
-	server := startServer(t, nil, nil)
-	client := redis.NewClient(&redis.Options{Addr: server.address})
-	go func() {
-		<-server.silenced
-		client.Close()
-	}()
-	errorIs(t, New(client).Work(t.Context(), "g", "m", Filter{}, succeed), redis.ErrClosed)
+// A recordingHook records the first command of each pipeline.
+type recordingHook struct {
+	redirect
+	names *[]string
+}
+
+func (h recordingHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+	return func(ctx context.Context, commands []redis.Cmder) error {
+		*h.names = append(*h.names, commands[0].Name())
+		return next(ctx, commands)
+	}
+}
+
+func TestStoreObeysTheHooksAndTheEndOfItsClient(t *testing.T) {
+	client := redis.NewClient(&redis.Options{Addr: startServer(t, nil, nil).address})
+	errorIs(t, client.Ping(t.Context()).Err(), nil)
+	store := New(client)
+	var names []string
+	client.AddHook(recordingHook{names: &names})
+	must(store.Append(t.Context(), "a", Any, added))
+	equal(t, names, []string{"eappend"})
+
+	client.Close()
+	errorIs(t, store.Work(t.Context(), "g", "m", Filter{}, succeed), redis.ErrClosed)
+	_, err := New(client).Append(t.Context(), "a", Any, added)
+	errorIs(t, err, redis.ErrClosed)
+}
+
+func TestRejectedMultiSendsNoUncheckedWrites(t *testing.T) {
+	var tap wiretap
+	store := tap.connect(t, &redis.Options{Addr: startServer(t, nil, map[string]string{
+		"MULTI": "-NOPERM no",
+		"EXEC":  "-ERR EXEC without MULTI",
+	}).address})
+	_, err := store.Append(t.Context(), "a", Any, added, added)
+	equal(t, err, error(&Error{"NOPERM", "no"}))
+	equal(t, strings.Contains(strings.Join(tap.writes, ""), "EAPPEND"), false)
+
+	_, err = Decide(t.Context(), store, countAndAppend("a")) // this server executes the append anyway
+	equal(t, errorAs[*RetryTimeoutError](t, err).OutcomeUnknown, true)
+}
+
+func TestUserWithoutInfoNeedsNoEmptyTransaction(t *testing.T) {
+	for keyword, want := range map[string]int{"START": 2, "LATEST": 3} {
+		server := startServer(t, nil, map[string]string{"INFO": "-NOPERM no", "COMMAND": "%1\r\n+token\r\n+" + keyword})
+		var tap wiretap
+		store := tap.connect(t, &redis.Options{Addr: server.address})
+		equal(t, tap.roundTrips(func() { must(Decide(t.Context(), store, countAndAppend("a"))) }), want)
+	}
 }
 
 func TestOtherClientsCarryTheRequests(t *testing.T) {

@@ -38,11 +38,14 @@ func Decide[T any](ctx context.Context, store *Store, decision func(*Tx) (T, err
 // Execute is like [Decide], with options and a detailed outcome.
 //
 // With a key, Execute stores the result as JSON in a receipt, atomically with the events. A repetition returns that
-// result without running the decision. The first call also returns the result as decoded from the receipt, so T must
-// keep its data in exported fields. A decision that returns an error leaves no receipt.
+// result without running the decision. The first call also returns the result as decoded from the receipt. A result
+// with data in unexported fields fails the decision. A decision that fails leaves no receipt.
 func Execute[T any](
 	ctx context.Context, store *Store, options ExecuteOptions, decision func(*Tx) (T, error),
 ) (Outcome[T], error) {
+	if options.Key == "" && len(options.Fingerprint) > 0 {
+		return Outcome[T]{}, invalidArgument("a Fingerprint needs a Key")
+	}
 	var previous map[selection]*history
 	for attempt := 0; ; attempt++ {
 		tx := &Tx{

@@ -3,8 +3,10 @@ package sierradb
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"iter"
 	"math"
+	"math/big"
 	"testing"
 	"time"
 
@@ -56,4 +58,25 @@ func TestDecisionMayRefuseWithAWrongVersion(t *testing.T) {
 	stale := &WrongVersionError{"a", 3}
 	_, err := Decide(t.Context(), scriptedStore(), func(*Tx) (int, error) { return 0, stale })
 	equal(t, err, error(stale))
+}
+
+func TestFingerprints(t *testing.T) {
+	_, err := Execute(t.Context(), scriptedStore(), ExecuteOptions{Fingerprint: []byte("a")}, countAndAppend("a"))
+	contains(t, errorAs[*Error](t, err).Message, "needs a Key")
+	equal(t, fingerprintOf(nil).matches([]byte{}), true)
+	equal(t, fingerprintOf(nil).matches([]byte("a")), false)
+	equal(t, fingerprintOf([]byte("abc")), "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad")
+}
+
+func TestResultMustSurviveItsReceipt(t *testing.T) {
+	type hidden struct{ balance int }
+	type visible struct{ At time.Time }
+	for _, result := range []any{hidden{70}, []*hidden{{70}}, map[string]any{"a": struct{ hidden }{hidden{70}}}} {
+		_, err := encodeResult(result)
+		contains(t, fmt.Sprint(err), "export the field")
+	}
+	for _, result := range []any{nil, []byte("a"), big.NewInt(7), struct{ visible }{visible{time.Now()}}} {
+		_, err := encodeResult(result)
+		errorIs(t, err, nil)
+	}
 }

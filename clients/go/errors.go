@@ -143,6 +143,8 @@ func classifyReply(reply *Error) failureKind {
 	return permanent
 }
 
+func isRetryable(err error) bool { return err != nil && classify(err) != permanent }
+
 func isConflict(err error) bool {
 	_, ok := errors.AsType[*WrongVersionError](err)
 	return ok

@@ -71,8 +71,6 @@ func (s *Store) FollowWith(ctx context.Context, token string, options FollowOpti
 	return func(yield func(*Page, error) bool) {
 		polls := session{store: s}
 		defer polls.close()
-		stopWatching := s.watchOrigin()
-		defer stopWatching()
 
 		for position := token; ; {
 			words := slices.Concat(command{"EFEED", "AFTER", position}, arguments)

@@ -111,7 +111,7 @@ func (c *scriptedConnection) roundTrip(ctx context.Context, commands []command) 
 	return c.script(ctx, textOf(commands))
 }
 
-func (c *scriptedConnection) guardsTransactions(context.Context) (bool, error) { return true, nil }
+func (c *scriptedConnection) guard() *multiGuard { return &multiGuard{true, true, true} }
 
 func (c *scriptedConnection) close() { c.closed.Store(true) }
 

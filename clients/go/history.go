@@ -11,6 +11,8 @@ import (
 const (
 	scanPageSize    = 1000
 	commandsPerScan = 3
+	// waitsPerNode is how often a read waits for a lagging node, about a second in all, before it tries the next node.
+	waitsPerNode = 9
 )
 
 var errLagging = errors.New("the node lags, or the stream's last event is lost")
@@ -51,9 +53,10 @@ type history struct {
 	records []record
 	version int64
 	life    lifespan
-	next    int64 // the version at which the scan continues
-	scanned bool  // whether any page has arrived
-	lagging bool  // whether the current update has had to wait for the node
+	next    int64   // the version at which the scan continues
+	anchor  *record // the last record of the previous update
+	scanned bool    // whether any page has arrived
+	lagging bool    // whether the current update has had to wait for the node
 }
 
 // progress is the state of an update after a page.
@@ -72,8 +75,9 @@ func newHistory(wanted selection) *history {
 // update reads distinct histories up to the current versions of their streams, with one round trip for a page of each.
 func (s *Store) update(ctx context.Context, pending ...*history) error {
 	for _, h := range pending {
-		h.lagging = false
+		h.resume()
 	}
+	asked := s.cluster.currentNode()
 	for waits := 0; len(pending) > 0; {
 		var commands []command
 		for _, h := range pending {
@@ -102,10 +106,33 @@ func (s *Store) update(ctx context.Context, pending ...*history) error {
 			if err := backOff(ctx, waits, errLagging); err != nil {
 				return &RetryTimeoutError{cause: err}
 			}
-			waits++
+			if waits++; waits%waitsPerNode == 0 {
+				s.cluster.lagged(asked)
+				asked = s.cluster.currentNode()
+			}
 		}
 	}
 	return nil
+}
+
+// resume prepares an update. The scan repeats the last known event, which shows whether the earlier events still hold.
+func (h *history) resume() {
+	h.lagging = false
+	if last := len(h.records) - 1; last >= 0 {
+		anchor := h.records[last]
+		h.anchor, h.next, h.records = &anchor, anchor.version, h.records[:last]
+	}
+}
+
+// contradicts reports whether the stream has been erased or restored from a backup since the known events were read.
+func (h *history) contradicts(page scanPage) bool {
+	if page.version < h.version {
+		return true
+	}
+	if h.anchor == nil || len(page.records) == 0 {
+		return false
+	}
+	return page.records[0].version == h.anchor.version && page.records[0] != *h.anchor
 }
 
 // scansBackward reports whether the start of the selection is still unknown, because it depends on the version.
@@ -143,7 +170,7 @@ func decodeScan(replies []any) (scanPage, error) {
 
 // add applies the replies to the last scanCommand.
 func (h *history) add(page scanPage) progress {
-	if page.version < h.version { // the store has been restored from a backup
+	if h.contradicts(page) {
 		*h = *newHistory(h.selection)
 		return morePages
 	}
@@ -215,8 +242,11 @@ func (h *history) start() int64 {
 // exists reports whether the stream has remaining events, selected or not.
 func (h *history) exists() bool { return h.life.first != Empty && h.life.first <= h.version }
 
-// checkComplete returns ErrTrimmed if the events do not suffice to rebuild the stream's state.
+// checkComplete returns an error if the events do not suffice to rebuild the stream's state.
 func (h *history) checkComplete() error {
+	if h.from > h.version+1 {
+		return fmt.Errorf("%s has not reached version %d: %w", h.stream, h.from-1, ErrTrimmed)
+	}
 	if h.from > 0 && h.life.begins >= h.from {
 		return fmt.Errorf("%s was deleted after version %d: %w", h.stream, h.from-1, ErrTrimmed)
 	}

@@ -18,7 +18,9 @@ const (
 	extendBy       = 30 * time.Second
 	// pollGrace is the time for which a stopping member awaits its running poll, to release that poll's page.
 	pollGrace    = 2 * time.Second
-	leaveTimeout = 5 * time.Second
+	leaveTimeout = 6 * time.Second
+	// urgentTimeout limits one attempt to extend or leave, so that time remains for another node.
+	urgentTimeout = abandonedSilence + pollBlock
 )
 
 // A member speaks the protocol of a consumer group, in which each poll settles the previous page.
@@ -76,7 +78,11 @@ func withGrace(parent context.Context, grace time.Duration) (context.Context, co
 func (m *member) leave(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 	defer cancel()
-	_, err := retryRead(ctx, func() ([]any, error) { return m.poll(ctx, "LEAVE") })
+	_, err := retryRead(ctx, func() ([]any, error) {
+		attempt, cancel := context.WithTimeout(ctx, urgentTimeout)
+		defer cancel()
+		return m.poll(attempt, "LEAVE")
+	})
 	if err != nil && m.token != "" {
 		slog.WarnContext(ctx, "sierradb: cannot leave the group, so the last page may be delivered again",
 			"group", m.group, "error", err)
@@ -92,13 +98,24 @@ func (m *member) poll(ctx context.Context, extra ...any) ([]any, error) {
 		case canRelease && refusesOption(err, "RELEASE"):
 			canRelease = false
 		case m.options.MaxDeliveries != 0 && refusesOption(err, "MAXDELIVERIES"):
-			slog.WarnContext(ctx, "sierradb: a server before 0.8.0 ignores MaxDeliveries",
-				"remedy", fmt.Sprintf("EGROUP %s MAXDELIVERIES %d", m.group, m.options.MaxDeliveries))
+			if err := m.createGroupIfMissing(ctx); err != nil {
+				return nil, err
+			}
 			m.options.MaxDeliveries = 0
 		default:
 			return replies, err
 		}
 	}
+}
+
+// createGroupIfMissing sets the delivery limit of a new group on a server before 0.8.0.
+func (m *member) createGroupIfMissing(ctx context.Context) error {
+	// EXTEND shows whether the group exists, and needs no permission that a member lacks.
+	_, err := m.polls.send(ctx, command{"EGROUP", m.group, "EXTEND", m.options.Name, 1})
+	if reply, ok := errors.AsType[*Error](err); ok && reply.Code == "NOTFOUND" {
+		_, err = m.polls.send(ctx, command{"EGROUP", m.group, "MAXDELIVERIES", m.options.MaxDeliveries})
+	}
+	return err
 }
 
 func refusesOption(err error, option string) bool {
@@ -166,7 +183,9 @@ func (m *member) extend(ctx context.Context, b *batch) {
 		if b.hasOverdueHandler() {
 			continue
 		}
-		replies, err := m.extensions.send(ctx, words)
+		attempt, cancel := context.WithTimeout(ctx, urgentTimeout)
+		replies, err := m.extensions.send(attempt, words)
+		cancel()
 		if err == nil && replies[0] == int64(0) {
 			b.abandon()
 			return

@@ -1,7 +1,7 @@
 package sierradb
 
 import (
-	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -33,6 +33,12 @@ func fingerprintOf(content []byte) fingerprint {
 	return fingerprint(hex.EncodeToString(hash[:]))
 }
 
+// matches makes no difference between nil and empty content.
+func (f fingerprint) matches(content []byte) bool {
+	empty := fingerprintOf([]byte{})
+	return cmp.Or(f, empty) == cmp.Or(fingerprintOf(content), empty)
+}
+
 func (f fingerprint) MarshalJSON() ([]byte, error) {
 	if f == "" {
 		return []byte("null"), nil
@@ -53,7 +59,7 @@ func readReceipt[T any](tx *Tx, options ExecuteOptions) (Outcome[T], error) {
 	if events[0].Name != receiptEventName || events[0].Decode(&stored) != nil {
 		return Outcome[T]{}, errKeyHasEvents(options.Key)
 	}
-	if stored.Fingerprint != fingerprintOf(options.Fingerprint) {
+	if !stored.Fingerprint.matches(options.Fingerprint) {
 		return Outcome[T]{}, fmt.Errorf("%s: %w", options.Key, ErrKeyReused)
 	}
 	result, err := decodeResult[T](stored.Result)
@@ -72,9 +78,9 @@ func commitWithReceipt[T any](tx *Tx, options ExecuteOptions, result T) (Outcome
 	if slices.ContainsFunc(tx.writes, func(w write) bool { return w.stream == options.Key }) {
 		return Outcome[T]{}, errKeyHasEvents(options.Key)
 	}
-	encoded, err := json.Marshal(&result)
+	encoded, err := encodeResult(result)
 	if err != nil {
-		return Outcome[T]{}, fmt.Errorf("encoding the result for its receipt: %w", err)
+		return Outcome[T]{}, err
 	}
 	decoded, err := decodeResult[T](encoded)
 	if err != nil {
@@ -92,16 +98,6 @@ func commitWithReceipt[T any](tx *Tx, options ExecuteOptions, result T) (Outcome
 	return Outcome[T]{Result: decoded, Versions: versions}, nil
 }
 
-func decodeResult[T any](encoded []byte) (T, error) {
-	var result T
-	parser := json.NewDecoder(bytes.NewReader(encoded))
-	parser.UseNumber() // a float64 would round large integers
-	if err := parser.Decode(&result); err != nil {
-		return result, fmt.Errorf("decoding the result from its receipt: %w", err)
-	}
-	return result, nil
-}
-
 // planVersions returns the versions that the commit will write. To know them in advance, it makes the decision depend
 // on the streams that were appended to without a read.
 func (tx *Tx) planVersions() (map[string]int64, error) {
@@ -116,5 +112,12 @@ func (tx *Tx) planVersions() (map[string]int64, error) {
 		return nil, err
 	}
 	maps.Copy(tx.versions, current)
-	return expectVersions(tx.writes, tx.versions), nil
+	expectVersions(tx.writes, tx.versions)
+	planned := map[string]int64{}
+	for _, w := range tx.writes {
+		if w.isAppend() {
+			planned[w.stream] = w.expected + 1
+		}
+	}
+	return planned, nil
 }

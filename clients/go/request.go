@@ -25,7 +25,7 @@ func retryRead(ctx context.Context, send func() ([]any, error)) ([]any, error) {
 	}
 	for attempt := 0; ; attempt++ {
 		replies, err := send()
-		if err == nil || classify(err) == permanent {
+		if !isRetryable(err) {
 			return replies, err
 		}
 		logRetry(ctx, attempt, err)
@@ -103,6 +103,9 @@ func (s *Store) sendPooled(ctx context.Context, commands []command) ([]any, erro
 
 // send makes one attempt on the given connection, and tells the cluster how the node has behaved.
 func (s *Store) send(ctx context.Context, n *node, conn connection, commands []command) ([]any, error) {
+	if s.origin != nil && !s.isClosed() && isClientClosed(ctx, s.origin) {
+		_ = s.Close() // never fails
+	}
 	if s.isClosed() {
 		return nil, ErrClosed
 	}
@@ -119,7 +122,7 @@ func (s *Store) send(ctx context.Context, n *node, conn connection, commands []c
 	case !lost:
 		s.cluster.replied(n, err)
 	case ctx.Err() != nil:
-		s.cluster.abandoned(n, start)
+		s.cluster.abandoned(n, time.Since(start))
 	default:
 		s.cluster.disconnected(n, err)
 	}
@@ -128,14 +131,17 @@ func (s *Store) send(ctx context.Context, n *node, conn connection, commands []c
 
 func exchange(ctx context.Context, conn connection, commands []command) ([]any, error) {
 	if commands[0][0] == "MULTI" {
-		if err := prepareTransaction(ctx, conn); err != nil {
+		if err := conn.guard().prepare(ctx, conn, commands); err != nil {
+			if lost, ok := err.(*connectionError); ok {
+				lost.sent = false // the transaction itself has not been sent
+			}
 			return nil, err
 		}
 	}
 	return conn.roundTrip(ctx, commands)
 }
 
-// A session is a consumer's own connection, outside the pool. It stays with its node until one of its requests fails,
+// A session is a consumer's own connection, outside the pool. It stays with its node until that node fails or is silent,
 // because each move of a member writes the group's state. A session is for one goroutine at a time.
 type session struct {
 	store *Store
@@ -145,12 +151,15 @@ type session struct {
 
 // send makes one attempt.
 func (s *session) send(ctx context.Context, words command) ([]any, error) {
+	if s.conn != nil && s.store.cluster.avoids(s.node) {
+		s.close()
+	}
 	if s.conn == nil {
 		s.node = s.store.cluster.currentNode()
 		s.conn = s.node.open(pollBlock)
 	}
 	replies, err := s.store.send(ctx, s.node, s.conn, []command{words})
-	if classify(err) != permanent || s.conn.isClosed() {
+	if isRetryable(err) || s.conn.isClosed() {
 		s.close()
 	}
 	return replies, err

@@ -150,3 +150,27 @@ func TestMalformedReplyIsAnError(t *testing.T) {
 	_, err := store.Read(t.Context(), "a")
 	contains(t, err.Error(), "unexpected reply")
 }
+
+func TestBriefCancellationsDoNotCountAsSilence(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store := scriptedStore(frozen, healthy)
+		for range 3 {
+			_, err := store.Append(within(t, time.Millisecond), "a", Any, added)
+			errorIs(t, err, context.DeadlineExceeded)
+			time.Sleep(time.Minute)
+		}
+	})
+}
+
+func TestReadLeavesALaggingNode(t *testing.T) {
+	replica := func(last any, rows ...any) script {
+		return func(context.Context, string) ([]any, error) {
+			life := []any{"begins", int64(0), "first_version", last, "last_version", last}
+			return []any{int64(0), life, []any{"has_more", false, "events", rows}}, nil
+		}
+	}
+	synctest.Test(t, func(t *testing.T) {
+		store := scriptedStore(replica(nil), replica(int64(0), row("a", 0)))
+		equal(t, len(must(store.Read(within(t, 3*time.Second), "a"))), 1)
+	})
+}

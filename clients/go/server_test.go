@@ -89,6 +89,7 @@ func TestServerTrimsConcernOnlyTheSelection(t *testing.T) {
 	f.fill(5)
 	f.call("ETRIM", f.stream, "KEEP", 2)
 	errorIs(t, after(2), nil)
+	errorIs(t, after(5), ErrTrimmed)
 	errorIs(t, after(1), ErrTrimmed)
 	errorIs(t, last(2), nil)
 	errorIs(t, last(3), ErrTrimmed)
@@ -113,14 +114,18 @@ func TestServerConflictsReadOnlyNewEvents(t *testing.T) {
 			slices.Reverse(events)
 			f.fill(1)
 		case 2:
-			contains(t, tap.writes[0], "$1\r\n2\r\n$1\r\n+")
+			contains(t, tap.writes[0], "$1\r\n1\r\n$1\r\n+")
 			equal(t, string(events[0].Payload), "1")
+			must(f.Erase(f.ctx, f.stream))
+			f.fill(1)
+		case 3:
+			equal(t, events[0].Name, erasedEventName)
 			f.call("ETRIM", f.stream, "ALL")
 		}
 		tx.Append(f.stream, added)
 		return 0, nil
 	}))
-	equal(t, seen, [][]int64{{0, 1}, {0, 1, 2}, nil})
+	equal(t, seen, [][]int64{{0, 1}, {0, 1, 2}, {0, 1, 2, 3}, nil})
 }
 
 func TestServerRacingRequestsAreStoredOnce(t *testing.T) {
@@ -202,10 +207,10 @@ func TestServerDefaultMetadata(t *testing.T) {
 func TestServerRepeatedEventIDWarns(t *testing.T) {
 	f, log := newFixture(t), captureLog(t)
 	event := NewEvent{Name: "Paid", ID: newUUID()}
-	for repetitions := range 2 {
+	for repetitions, read := range []string{f.other, f.stream, f.other} {
 		must(Decide(f.ctx, f.Store, func(tx *Tx) ([]Event, error) {
 			tx.Append(f.stream, event)
-			return tx.Read(f.stream)
+			return tx.Read(read)
 		}))
 		equal(t, strings.Count(log.String(), "use Execute with a key"), repetitions)
 	}
@@ -231,6 +236,11 @@ func TestServerWorkersContinueAfterAStop(t *testing.T) {
 		}), nil)
 	}
 	equal(t, slices.Compact(handled), []int64{0, 1, 2}) // an event repeats if a slow server misses the last poll
+
+	var d decoder
+	groups := d.array(must(f.query(f.ctx, command{"ESUBS", "GROUPS"}))[0])
+	index := slices.IndexFunc(groups, func(each any) bool { return d.field(each, "group") == group })
+	equal(t, d.integer(d.field(groups[index], "max_deliveries")), 5)
 }
 
 func TestServerFollowResumesAtItsToken(t *testing.T) {

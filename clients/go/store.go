@@ -2,8 +2,6 @@ package sierradb
 
 import (
 	"context"
-	"errors"
-	"net/url"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
@@ -32,11 +30,10 @@ func Connect(urls ...string) (*Store, error) {
 	nodes := make([]*redis.Options, len(urls))
 	for i, text := range urls {
 		options, err := redis.ParseURL(strings.TrimSpace(text))
-		if _, malformed := errors.AsType[*url.Error](err); malformed {
-			err = errors.New("malformed URL") // the original error quotes the password
-		}
-		if err != nil {
-			return nil, invalidArgument("URL %d: %v; expected redis[s]://[user:password@]host:port", i+1, err)
+		// A password with an unescaped character ends up in the path, the query or the fragment, which errors quote.
+		if err != nil || strings.Contains(text, "#") {
+			return nil, invalidArgument("URL %d is invalid: expected redis[s]://[user:password@]host:port, "+
+				"with a percent-encoded password and only the parameters of go-redis", i+1)
 		}
 		nodes[i] = options
 	}

@@ -48,7 +48,7 @@ func (tx *Tx) ReadRemaining(stream string) ([]Event, error) {
 }
 
 // ReadAfter is like [Tx.Read] for the events that follow a version, such as the version of a snapshot. It returns
-// [ErrTrimmed] only if one of these events is missing, or if the stream has been deleted since that version.
+// [ErrTrimmed] only if one of these events is missing, or if a deletion or restore has invalidated that version.
 func (tx *Tx) ReadAfter(stream string, version int64) ([]Event, error) {
 	wanted, err := selectAfter(stream, version)
 	if err != nil {
@@ -178,13 +178,14 @@ func (tx *Tx) commit() (map[string]int64, error) {
 	if len(tx.writes) == 0 {
 		return map[string]int64{}, tx.verify()
 	}
-	planned := expectVersions(tx.writes, tx.versions)
-	written, err := tx.store.commit(tx.ctx, tx.checks(planned), tx.writes)
+	before := tx.versionsBeforeCallerIDs()
+	expectVersions(tx.writes, tx.versions)
+	written, err := tx.store.commit(tx.ctx, tx.checks(), tx.writes)
 	if err != nil {
 		return nil, err
 	}
-	for stream, version := range planned {
-		if written[stream] < version {
+	for stream, version := range written {
+		if previous, known := before[stream]; known && version <= previous {
 			slog.WarnContext(tx.ctx, "sierradb: the decision repeats stored event ids, so it has stored nothing, and "+
 				"its result may differ from the first result; use Execute with a key", "stream", stream)
 			break
@@ -193,15 +194,35 @@ func (tx *Tx) commit() (map[string]int64, error) {
 	return written, nil
 }
 
-// checks returns the conditions that the appends to the given streams do not carry. Each read has at least one check,
-// because a server that has rejected MULTI also rejects every command from the first ECHECK.
-func (tx *Tx) checks(appended map[string]int64) []command {
+// versionsBeforeCallerIDs returns the version of a stream that gets an event id of the caller, which may be a repetition.
+// One stream suffices, because the server accepts only the repetition of a whole transaction.
+func (tx *Tx) versionsBeforeCallerIDs() map[string]int64 {
+	var unread []string
+	for _, w := range tx.writes {
+		if !w.isAppend() || !w.callerChoseID {
+			continue
+		}
+		if version, known := tx.versions[w.stream]; known {
+			return map[string]int64{w.stream: version}
+		}
+		unread = []string{w.stream}
+	}
+	versions, _ := tx.store.currentVersions(tx.ctx, unread) // a user who may only write gets no warning
+	return versions
+}
+
+func (tx *Tx) appendsTo(stream string) bool {
+	return slices.ContainsFunc(tx.writes, func(w write) bool { return w.stream == stream && w.isAppend() })
+}
+
+// checks returns the conditions that the appends do not carry. For the multiGuard, each read has at least one check.
+func (tx *Tx) checks() []command {
 	var checks []command
 	for _, read := range tx.reads {
 		if read.exists { // a deletion does not change the version
 			checks = append(checks, command{"ECHECK", read.stream, "exists"})
 		}
-		if _, checkedByAppend := appended[read.stream]; !checkedByAppend || !read.exists {
+		if !read.exists || !tx.appendsTo(read.stream) {
 			checks = append(checks, command{"ECHECK", read.stream, versionArgument(read.version)})
 		}
 	}

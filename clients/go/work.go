@@ -88,8 +88,6 @@ func (s *Store) WorkWith(
 	defer cancel()
 	unlink := context.AfterFunc(s.lifetime, cancel)
 	defer unlink()
-	stopWatching := s.watchOrigin()
-	defer stopWatching()
 
 	m := newMember(s, group, options)
 	defer m.close()

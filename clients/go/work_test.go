@@ -138,7 +138,7 @@ func TestTimeoutRejectsOnceTheHandlerReturns(t *testing.T) {
 	group.work(t, WorkOptions{Timeout: 2500 * time.Millisecond}, func(ctx context.Context, _ Event) error {
 		<-ctx.Done()
 		time.Sleep(10 * time.Second)
-		return nil
+		return Delay(time.Second, ctx.Err())
 	})
 	equal(t, group.extensions, 2)
 	equal(t, group.settledAfter, 12500*time.Millisecond)
@@ -166,10 +166,8 @@ func TestOptionsOfANewGroup(t *testing.T) {
 	current.work(t, options, succeed)
 	contains(t, current.firstPoll, "MAXDELIVERIES 5 COUNT 100 FROM LATEST")
 
-	log := captureLog(t)
 	old := fakeGroup{refusals: map[string]string{"MAXDELIVERIES": "INVALIDARG got 'MAXDELIVERIES'"}}
 	old.work(t, options, succeed)
-	contains(t, log.String(), "EGROUP g MAXDELIVERIES 5")
 
 	if name := strings.Fields(old.firstPoll)[3]; strings.Contains(current.firstPoll, name) {
 		t.Errorf("two workers have the name %s", name)
@@ -181,4 +179,26 @@ func TestInvalidWorkOptions(t *testing.T) {
 		err := scriptedStore().WorkWith(t.Context(), "g", options, succeed)
 		equal(t, errorAs[*Error](t, err).Code, "INVALIDARG")
 	}
+}
+
+func TestStoppingWorkerLeavesAFrozenNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, stop := context.WithCancel(t.Context())
+		freezing := func(attempt context.Context, request string) ([]any, error) {
+			if ctx.Err() != nil {
+				return frozen(attempt, request)
+			}
+			return pageReply("a"), nil
+		}
+		var lastPoll string
+		store := scriptedStore(freezing, func(_ context.Context, request string) ([]any, error) {
+			lastPoll = request
+			return pageReply(), nil
+		})
+		errorIs(t, store.Work(ctx, "g", "m", Filter{}, func(context.Context, Event) error {
+			stop()
+			return nil
+		}), nil)
+		contains(t, lastPoll, "ACK T")
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"slices"
 )
 
 // A write is an encoded append or deadline. Its id makes retries idempotent.
@@ -13,6 +14,7 @@ type write struct {
 	stream, name, id  string
 	payload, metadata string
 	expected          int64
+	callerChoseID     bool
 	due               string // for a deadline, the time from now
 }
 
@@ -25,10 +27,12 @@ func newWrite(stream string, event NewEvent) (write, error) {
 	if err != nil {
 		return write{}, fmt.Errorf("encoding the metadata of %s: %w", event.Name, err)
 	}
-	if event.ID == "" {
-		event.ID = newUUID()
+	w := write{stream: stream, name: event.Name, id: event.ID, payload: payload, metadata: metadata, expected: Any}
+	w.callerChoseID = w.id != ""
+	if !w.callerChoseID {
+		w.id = newUUID()
 	}
-	return write{stream: stream, name: event.Name, id: event.ID, payload: payload, metadata: metadata, expected: Any}, nil
+	return w, nil
 }
 
 func encode(value any) (string, error) {
@@ -76,39 +80,28 @@ func versionArgument(version int64) any {
 	return version
 }
 
-// expectVersions makes the writes conditional on the given versions of their streams. It returns the resulting version
-// of each such stream that gets events.
-func expectVersions(writes []write, before map[string]int64) map[string]int64 {
-	after := map[string]int64{}
+// expectVersions makes the writes conditional on the given versions of their streams.
+func expectVersions(writes []write, before map[string]int64) {
+	appended := map[string]int64{}
 	for i, w := range writes {
-		version, known := after[w.stream]
-		if !known {
-			version, known = before[w.stream]
+		if version, known := before[w.stream]; known {
+			writes[i].expected = version + appended[w.stream]
 		}
-		if !known {
-			continue
-		}
-		writes[i].expected = version
 		if w.isAppend() {
-			after[w.stream] = version + 1
+			appended[w.stream]++
 		}
 	}
-	return after
 }
 
 // commit stores writes atomically if the checks hold, and returns the last version that each stream has received.
 func (s *Store) commit(ctx context.Context, checks []command, writes []write) (map[string]int64, error) {
-	commands := make([]command, 0, len(checks)+len(writes)+2)
-	commands = append(commands, command{"MULTI"})
-	commands = append(commands, checks...)
+	commands := slices.Clone(checks)
 	for _, w := range writes {
 		commands = append(commands, w.command())
 	}
-	needsTransaction := len(checks)+len(writes) > 1
+	needsTransaction := len(commands) > 1
 	if needsTransaction {
-		commands = append(commands, command{"EXEC"})
-	} else {
-		commands = commands[1:]
+		commands = slices.Concat([]command{{"MULTI"}}, commands, []command{{"EXEC"}})
 	}
 
 	reply, err := s.write(ctx, commands...)

@@ -95,13 +95,16 @@ func main() {
 	ctx, cancel := context.WithTimeout(context.Background(), duration+time.Minute)
 	defer cancel()
 
-	client := redis.NewClient(options)
 	var decide func(stream string) (int, error)
 	switch os.Args[2] {
 	case "client":
-		store := sierradb.New(client)
+		store, err := sierradb.ConnectWith(options)
+		if err != nil {
+			log.Fatal(err)
+		}
 		decide = func(stream string) (int, error) { return decideWithClient(ctx, store, stream) }
 	case "plain":
+		client := redis.NewClient(options)
 		decide = func(stream string) (int, error) { return decideWithCommands(ctx, client, stream) }
 	default:
 		log.Fatal(usage)

@@ -121,7 +121,7 @@ func (s *service) postMovement(eventName string) http.HandlerFunc {
 			return move(tx, streamOf(id), eventName, m, r.Header.Get("If-Match"))
 		})
 		if err != nil {
-			http.Error(w, err.Error(), statusOf(err))
+			fail(w, err)
 			return
 		}
 		w.Header().Set("ETag", etag(outcome.Versions[streamOf(id)]))
@@ -132,12 +132,12 @@ func (s *service) postMovement(eventName string) http.HandlerFunc {
 func (s *service) getAccount(w http.ResponseWriter, r *http.Request) {
 	events, err := s.store.Read(r.Context(), streamOf(r.PathValue("id")))
 	if err != nil {
-		http.Error(w, err.Error(), statusOf(err))
+		fail(w, err)
 		return
 	}
 	balance, err := balanceOf(events...)
 	if err != nil {
-		http.Error(w, err.Error(), statusOf(err))
+		fail(w, err)
 		return
 	}
 	w.Header().Set("ETag", etag(versionOf(events)))
@@ -156,6 +156,15 @@ func respond(w http.ResponseWriter, body any) {
 	if err := json.NewEncoder(w).Encode(body); err != nil {
 		log.Print(err)
 	}
+}
+
+func fail(w http.ResponseWriter, err error) {
+	status, message := statusOf(err), err.Error()
+	if status >= http.StatusInternalServerError {
+		log.Print(err)
+		message = http.StatusText(status)
+	}
+	http.Error(w, message, status)
 }
 
 func statusOf(err error) int {
