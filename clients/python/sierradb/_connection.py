@@ -1,6 +1,7 @@
 """Adapts the connections of redis-py, which has no public way to limit or abandon a single request."""
 
 import asyncio
+import importlib
 import socket
 import struct
 from abc import ABC, abstractmethod
@@ -9,12 +10,15 @@ from typing import Protocol, TypeVar, cast
 
 import redis
 import redis.asyncio
+import redis.utils
 
 from ._deadline import Deadline
 from ._endpoint import Endpoint
 from ._protocol import Command, Reply
 
 T = TypeVar("T")
+
+_hiredis = importlib.import_module("hiredis") if redis.utils.HIREDIS_AVAILABLE else None
 
 
 class Connection(ABC):
@@ -58,6 +62,16 @@ class _RedisConnection(Protocol):
     def read_response(self, *, disconnect_on_error: bool) -> Reply: ...
 
 
+def _pack(connection: _RedisConnection | redis.asyncio.Connection, commands: Sequence[Command]) -> bytes:
+    """Prefers hiredis, because redis-py converts each argument in Python."""
+    if _hiredis:
+        try:
+            return b"".join(map(_hiredis.pack_command, commands))
+        except TypeError:
+            pass  # redis-py converts the argument, or names its type
+    return b"".join(connection.pack_commands(commands))
+
+
 class BlockingConnection(Connection):
     def __init__(self, endpoint: Endpoint, timeout: float) -> None:
         self._redis = cast(_RedisConnection, endpoint.create(timeout, socket_timeout=timeout))
@@ -67,7 +81,7 @@ class BlockingConnection(Connection):
         _discard_unsent_data_on_close(self._redis._sock)
 
     async def exchange(self, commands: Sequence[Command], deadline: Deadline) -> list[Reply]:
-        request = b"".join(self._redis.pack_commands(commands))
+        request = _pack(self._redis, commands)
         sock = self._redis._sock
         sock.settimeout(deadline.timeout())
         self._redis.send_packed_command([request], check_health=False)
@@ -110,7 +124,7 @@ class AsyncConnection(Connection):
     async def _exchange(self, commands: Sequence[Command]) -> list[Reply]:
         if not self.is_alive():
             raise ConnectionError("the server has closed the connection")
-        await self._redis.send_packed_command(b"".join(self._redis.pack_commands(commands)), check_health=False)
+        await self._redis.send_packed_command(_pack(self._redis, commands), check_health=False)
         replies: list[Reply] = []
         for _ in commands:
             try:

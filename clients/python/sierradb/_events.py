@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
-from typing import TYPE_CHECKING, Generic, TypeAlias, TypeVar
+from typing import Generic, TypeAlias, TypeVar
 from uuid import UUID
 
 from ._json import Json, parse
@@ -40,9 +40,9 @@ class NewEvent:
 class _lazy(Generic[T]):
     """Like `functools.cached_property`, which before Python 3.12 takes one lock for all instances."""
 
-    def __init__(self, compute: Callable[["Event"], T]) -> None:
+    def __init__(self, compute: Callable[["Event"], T], name: str = "") -> None:
         self._compute = compute
-        self._name = compute.__name__
+        self._name = name or compute.__name__
         self.__doc__ = compute.__doc__
 
     def __get__(self, event: "Event | None", owner: type | None = None) -> T:
@@ -57,18 +57,6 @@ class _RowBacked:
 
     __slots__ = ("__dict__", "_row")
     _row: Row
-
-    if not TYPE_CHECKING:  # type checkers would accept any attribute
-
-        def __getattr__(self, name):
-            if name == "id":
-                value = UUID(self._row[0].decode())
-            elif name == "time":
-                value = EPOCH + timedelta(milliseconds=self._row[1])
-            else:
-                return object.__getattribute__(self, name)
-            _attributes(self)[name] = value
-            return value
 
 
 # These accessors bypass the frozen dataclass, whose constructor would dominate the cost of a read.
@@ -111,6 +99,11 @@ class Event(_RowBacked):
 
     def __getstate__(self) -> dict[str, object]:
         return vars(self)
+
+
+# In the class body, the dataclass would take these descriptors for default values.
+Event.id = _lazy(lambda event: UUID(event._row[0].decode()), "id")  # type: ignore[assignment]
+Event.time = _lazy(lambda event: EPOCH + timedelta(milliseconds=event._row[1]), "time")  # type: ignore[assignment]
 
 
 def decode(stream: str, row: Row) -> Event:

@@ -59,20 +59,21 @@ def _convert(value: object) -> object:
 def _convert_model(model: _PydanticModel) -> object:
     """Returns the form that `model_validate` accepts. Refuses values that pydantic replaces with null or a mask."""
     converted = model.model_dump(mode="json", by_alias=True, round_trip=True)
-    for value in _leaves(model.model_dump(mode="python", by_alias=True, round_trip=True)):
+    for value in leaves(model.model_dump(mode="python", by_alias=True, round_trip=True)):
         if isinstance(value, float) and not math.isfinite(value):
             raise ValueError(f"cannot store {value} in a {type(model).__name__} as JSON: use None or a string")
-        if hasattr(value, "get_secret_value") and "**********" in _leaves(converted):
+        if hasattr(value, "get_secret_value") and "**********" in leaves(converted):
             raise TypeError(f"a {type(value).__name__} would be stored as asterisks: pass its get_secret_value()")
     return converted
 
 
-def _leaves(value: object) -> Iterator[object]:
+def leaves(value: object) -> Iterator[object]:
+    """Yields the values in nested collections."""
     if isinstance(value, dict):
         value = list(value.values())
     if isinstance(value, (list, tuple, set, frozenset)):
         for item in value:
-            yield from _leaves(item)
+            yield from leaves(item)
     else:
         yield value
 

@@ -15,7 +15,7 @@ from ._connection import AsyncConnection, BlockingConnection, Connection
 from ._deadline import Deadline
 from ._endpoint import Endpoint
 from ._errors import SierraError, is_retryable, translate
-from ._protocol import Reply
+from ._json import leaves
 
 _HANDSHAKE_SECONDS = 5
 _TRUSTED_IDLE_SECONDS = 0.01  # connections in constant use skip the system call that checks them
@@ -91,8 +91,7 @@ class Pool(ABC):
         connection = self._create(endpoint, deadline.timeout())
         try:
             await connection.open(deadline)
-            (info,) = await connection.exchange([("INFO", "server")], deadline)
-            connection.needs_multi_probe = _needs_multi_probe(info)
+            connection.needs_multi_probe = not await _guards_refused_multi(connection, deadline)
         except BaseException:
             await connection.close()
             raise
@@ -118,14 +117,17 @@ class Pool(ABC):
     def _create(self, endpoint: Endpoint, timeout: float) -> Connection: ...
 
 
-def _needs_multi_probe(info: Reply) -> bool:
-    """Returns whether the server may be older than 0.7.0, and so runs the writes behind a refused MULTI one by one."""
-    if isinstance(info, redis.ResponseError):
-        if is_retryable(translate(info), is_write=False):
-            raise info
-        return True
-    version = re.search(rb"sierradb_version:(\d+)\.(\d+)", info)
-    return version is None or (int(version[1]), int(version[2])) < (0, 7)
+async def _guards_refused_multi(connection: Connection, deadline: Deadline) -> bool:
+    """Returns whether the server is at least 0.7.0. Older servers run the writes behind a refused MULTI one by one."""
+    (info,) = await connection.exchange([("INFO", "server")], deadline)
+    if not isinstance(info, redis.ResponseError):
+        version = re.search(rb"sierradb_version:(\d+)\.(\d+)", info)
+        return version is not None and (int(version[1]), int(version[2])) >= (0, 7)
+    if is_retryable(translate(info), is_write=False):
+        raise info
+    # Few application users may run INFO, but they can see the syntax of EGROUP, which has had START since 0.7.0.
+    (syntax,) = await connection.exchange([("COMMAND", "DOCS", "EGROUP")], deadline)
+    return b"START" in leaves(syntax)
 
 
 class BlockingPool(Pool):

@@ -86,6 +86,13 @@ def test_empty_transaction_only_if_the_server_may_be_old(connect, server, info, 
     assert len(server.received("MULTI")) == transactions
 
 
+def test_syntax_reveals_the_release_to_a_user_without_info(connect, server):
+    server.script("INFO", Error("NOPERM no permission"))
+    server.script("COMMAND", {"egroup": {"arguments": [{"token": "START"}]}})
+    connect(server.url).append("cart", EVENT, EVENT)
+    assert len(server.received("MULTI")) == 1
+
+
 def test_constructor_copies_the_client_and_leaves_it_unchanged(server):
     pool = redis.BlockingConnectionPool.from_url(server.url, client_name="shop", decode_responses=True)
     client = redis.Redis(connection_pool=pool)

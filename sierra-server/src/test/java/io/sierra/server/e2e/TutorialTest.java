@@ -80,7 +80,7 @@ class TutorialTest {
 
         assertThat(codes).isNotEmpty();
         assertThat(Files.readString(PROGRAM)).contains(codes);
-        assertThat(Files.readString(PythonExamples.CLIENT.resolve("sierradb/_connection.py")))
+        assertThat(Files.readString(PythonExamples.CLIENT.resolve("sierradb/_errors.py")))
                 .contains(codes);
     }
 
