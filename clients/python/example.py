@@ -17,7 +17,16 @@ import uvicorn
 from fastapi import FastAPI, Header, HTTPException, Path, Request
 from fastapi.responses import JSONResponse
 from pydantic import BaseModel, Field
-from sierradb import AsyncStore, AsyncTransaction, Event, Filter, KeyReusedError, NewEvent, SierraError
+from sierradb import (
+    AsyncStore,
+    AsyncTransaction,
+    DiskFullError,
+    Event,
+    Filter,
+    KeyReusedError,
+    NewEvent,
+    RetryTimeoutError,
+)
 
 ACCOUNTS = Filter(prefixes=["account:"])
 SIGNS = {"Deposited": 1, "Withdrawn": -1}
@@ -87,9 +96,15 @@ async def get_balances() -> dict[str, int]:
     return balances
 
 
-@app.exception_handler(SierraError)
-async def report_error(request: Request, error: SierraError) -> JSONResponse:
-    return JSONResponse({"detail": str(error)}, 422 if isinstance(error, KeyReusedError) else 503)
+@app.exception_handler(KeyReusedError)
+async def report_reused_key(request: Request, error: Exception) -> JSONResponse:
+    return JSONResponse({"detail": "the key belongs to another request"}, 422)
+
+
+@app.exception_handler(DiskFullError)
+@app.exception_handler(RetryTimeoutError)
+async def report_outage(request: Request, error: Exception) -> JSONResponse:
+    return JSONResponse({"detail": "the store is unavailable: repeat the request with the same key"}, 503)
 
 
 async def project_balances() -> None:

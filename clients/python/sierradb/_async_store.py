@@ -15,7 +15,7 @@ from ._endpoint import Endpoint
 from ._events import Event, NewEvent
 from ._feed import ALL_EVENTS, Filter, Follower, Page
 from ._json import Json
-from ._member import Handler, Member, Start, WorkOptions, require_handler
+from ._member import Handler, Member, Start, WorkOptions, refuse_generator, require_handler
 from ._reads import Range
 from ._transaction import AsyncTransaction
 
@@ -101,7 +101,7 @@ class AsyncStore(BaseStore):
         """Runs a decision, optionally once for a request key, and returns its outcome. See `Store.execute`."""
         execution = Execution(self._new_call(), key, fingerprint, metadata)
         while True:
-            if outcome := await execution.earlier_outcome():
+            if key is not None and (outcome := await execution.earlier_outcome(key)):
                 return outcome
             try:
                 with execution.attempt as attempt:
@@ -112,6 +112,7 @@ class AsyncStore(BaseStore):
                 if await execution.restart_after(error):
                     continue
                 raise
+            refuse_generator(result)
             if outcome := await execution.commit(result):
                 return outcome
 

@@ -104,7 +104,7 @@ class Attempt:
         return list(history.events)
 
     def _checks(self) -> list[Command]:
-        """Returns at least one ECHECK for each stream, since ECHECK also stops the writes behind a refused MULTI."""
+        """Returns at least one ECHECK for each stream, since ECHECK also stops the writes after a rejected MULTI."""
         appended = {write.stream for write in self._writes if write.is_append}
         checks: list[Command] = []
         for stream, version in self._versions.items():

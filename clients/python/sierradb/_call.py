@@ -51,7 +51,7 @@ class Call:
 
             self._raise_if_final(error, is_write)
             self._next_node = self._pool.node_after(node)
-            if error.code == "CONNECTION":
+            if error.code == "CONNECTION" and not self._deadline.is_stopped():
                 await self._pool.abandon(node)
             failure = f"{error} (from {self._pool.endpoints[node].address})"
             if not has_warned and self._deadline.remaining():

@@ -18,6 +18,7 @@ from ._protocol import Command, Reply
 
 T = TypeVar("T")
 
+_SMALL_REQUEST_BYTES = 4096  # fits into the send buffer of a socket, so sending never waits
 _hiredis = importlib.import_module("hiredis") if redis.utils.HIREDIS_AVAILABLE else None
 
 
@@ -82,11 +83,10 @@ class BlockingConnection(Connection):
 
     async def exchange(self, commands: Sequence[Command], deadline: Deadline) -> list[Reply]:
         request = _pack(self._redis, commands)
-        sock = self._redis._sock
-        sock.settimeout(deadline.timeout())
+        self._set_timeout(deadline.next_check() if len(request) < _SMALL_REQUEST_BYTES else deadline.timeout())
         self._redis.send_packed_command([request], check_health=False)
 
-        sock.settimeout(deadline.next_check())
+        self._set_timeout(deadline.next_check())
         replies: list[Reply] = []
         while len(replies) < len(commands):
             try:
@@ -94,8 +94,13 @@ class BlockingConnection(Connection):
             except redis.ResponseError as error:
                 replies.append(error.with_traceback(None))
             except redis.TimeoutError:
-                sock.settimeout(deadline.next_check())  # the parser keeps a partial reply
+                self._set_timeout(deadline.next_check())  # the parser keeps a partial reply
         return replies
+
+    def _set_timeout(self, seconds: float) -> None:
+        sock = self._redis._sock
+        if sock.gettimeout() != seconds:  # saves a system call
+            sock.settimeout(seconds)
 
     def is_alive(self) -> bool:
         try:

@@ -16,6 +16,9 @@ class Deadline:
         self._end = monotonic() + seconds
         self._is_stopped = is_stopped
 
+    def is_stopped(self) -> bool:
+        return self._is_stopped is not None and self._is_stopped()
+
     def remaining(self) -> float:
         """Returns the seconds that are left, or 0."""
         if self._is_stopped and self._is_stopped():

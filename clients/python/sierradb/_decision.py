@@ -42,11 +42,9 @@ class Execution:
         self._digest = _digest(fingerprint)
         self.attempt = Attempt(call, serialize(metadata), earlier={})
 
-    async def earlier_outcome(self) -> Outcome[Json] | None:
+    async def earlier_outcome(self, key: str) -> Outcome[Json] | None:
         """Looks for the key's receipt. The attempt then conflicts with any concurrent repetition."""
-        if self._key is None:
-            return None
-        (receipts,) = await self.attempt.read([Range(self._key, last=1)], allow_trimmed=True)
+        (receipts,) = await self.attempt.read([Range(key, last=1)], allow_trimmed=True)
         return self._outcome_of(receipts[0]) if receipts else None
 
     async def commit(self, result: T) -> Outcome[T] | None:
@@ -85,7 +83,7 @@ class Execution:
         if receipt.name == "$erased":
             raise SierraError(f"ERASED the request {self._key} was completed, but its result is erased")
         if receipt.name != _RECEIPT:
-            raise KeyReusedError(f"KEYREUSED {self._key} has other events: give each request a stream of its own")
+            raise SierraError(f"INVALIDARG {self._key} has other events: give each request a stream of its own")
         if receipt.data["fingerprint"] != self._digest:
             raise KeyReusedError(f"KEYREUSED {self._key} belongs to a request with another fingerprint: use a new key")
         return Outcome(receipt.data.get("result"), receipt.data["versions"], repeated=True)

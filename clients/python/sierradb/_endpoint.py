@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Mapping
 from typing import Any
+from urllib.parse import urlsplit
 
 import redis
 import redis.asyncio
@@ -47,6 +48,10 @@ class Endpoint:
     def of_url(cls, url: str, options: Mapping[str, object], *, is_async: bool) -> "Endpoint":
         if not isinstance(url, str) or url.count("://") > 1:
             raise TypeError("pass each URL as a separate string, as in connect(*urls)")
+        if not _has_valid_address(url):  # the errors of the parsers would quote a part of the password
+            raise ValueError(
+                "expected redis://user:password@host:port, with any @, /, ? or # in a value percent-encoded"
+            )
         library = redis.asyncio.connection if is_async else redis.connection
         defaults = {} if url.startswith("unix:") else {"port": 9090}
         endpoint = cls(library.Connection, {**defaults, **options, **library.parse_url(url)})
@@ -59,3 +64,11 @@ class Endpoint:
             socket_connect_timeout=min(connect_timeout, self._connect_timeout),
             socket_timeout=socket_timeout,
         )
+
+
+def _has_valid_address(url: str) -> bool:
+    try:
+        parts = urlsplit(url)
+        return parts.port != 0 and "@" not in parts.path + parts.query + parts.fragment
+    except ValueError:
+        return False

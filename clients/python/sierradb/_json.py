@@ -1,12 +1,14 @@
 """Converts payloads, metadata and results to and from JSON."""
 
 import dataclasses
+import inspect
 import json
 import math
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from datetime import date, time
 from decimal import Decimal
 from enum import Enum
+from functools import lru_cache
 from typing import Any, Protocol, TypeAlias, runtime_checkable
 from uuid import UUID
 
@@ -15,7 +17,7 @@ Json: TypeAlias = Any  # as in the json module, only the application knows the s
 
 @runtime_checkable
 class _PydanticModel(Protocol):
-    def model_dump(self, *, mode: str, by_alias: bool, round_trip: bool) -> object: ...
+    def model_dump(self, *, mode: str, **options: bool) -> object: ...
 
 
 def serialize(value: object) -> bytes:
@@ -57,23 +59,32 @@ def _convert(value: object) -> object:
 
 
 def _convert_model(model: _PydanticModel) -> object:
-    """Returns the form that `model_validate` accepts. Refuses values that pydantic replaces with null or a mask."""
-    converted = model.model_dump(mode="json", by_alias=True, round_trip=True)
-    for value in leaves(model.model_dump(mode="python", by_alias=True, round_trip=True)):
+    """Returns the JSON form that the model declares. Refuses values that pydantic replaces with null or a mask."""
+    options = _dump_options(type(model).model_dump)
+    converted = model.model_dump(mode="json", **options)
+    for value in _leaves(model.model_dump(mode="python", **options)):
         if isinstance(value, float) and not math.isfinite(value):
             raise ValueError(f"cannot store {value} in a {type(model).__name__} as JSON: use None or a string")
-        if hasattr(value, "get_secret_value") and "**********" in leaves(converted):
+        if hasattr(value, "get_secret_value") and "**********" in _leaves(converted):
             raise TypeError(f"a {type(value).__name__} would be stored as asterisks: pass its get_secret_value()")
     return converted
 
 
-def leaves(value: object) -> Iterator[object]:
+@lru_cache
+def _dump_options(model_dump: Callable[..., object]) -> dict[str, bool]:
+    """Selects the supported options. By default, pydantic drops the fields that the subclass of a nested model adds."""
+    supported = inspect.signature(model_dump).parameters
+    subclass_fields = "polymorphic_serialization" if "polymorphic_serialization" in supported else "serialize_as_any"
+    return {option: True for option in ("by_alias", "round_trip", subclass_fields) if option in supported}
+
+
+def _leaves(value: object) -> Iterator[object]:
     """Yields the values in nested collections."""
     if isinstance(value, dict):
         value = list(value.values())
     if isinstance(value, (list, tuple, set, frozenset)):
         for item in value:
-            yield from leaves(item)
+            yield from _leaves(item)
     else:
         yield value
 

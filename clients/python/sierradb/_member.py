@@ -53,9 +53,12 @@ class WorkOptions:
 def require_handler(handler: Handler | None) -> Handler:
     if not callable(handler):
         raise TypeError("work needs a handler: call work(group, name, handler) or work(group, handler=handler)")
-    if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
-        raise TypeError("a handler that contains yield would never run")
     return handler
+
+
+def refuse_generator(result: object) -> None:
+    if inspect.isgenerator(result) or inspect.isasyncgen(result):
+        raise TypeError("the function has returned a generator, whose code would never run: remove its yield")
 
 
 class Member:
@@ -108,9 +111,14 @@ class Member:
 
     async def leave(self) -> None:
         try:
-            await self._settle(Deadline(_REQUEST_SECONDS), "LEAVE")
+            try:
+                await self._settle(Deadline(_REQUEST_SECONDS), "LEAVE")
+            except RetryTimeoutError:
+                if len(self._pool.endpoints) == 1:
+                    raise
+                await self._settle(Deadline(_REQUEST_SECONDS), "LEAVE")  # the pool has moved on from a silent node
         except SierraError as error:
-            log.info("cannot leave the group %r, so the member will time out: %s", self._group, error)
+            log.warning("cannot leave the group %r, so its last page may be delivered again: %s", self._group, error)
 
     async def _settle(self, deadline: Deadline, *arguments: Argument) -> Reply:
         """Polls, and replaces the options that servers before 0.8.0 refuse."""
@@ -124,14 +132,18 @@ class Member:
                 if can_release and is_unsupported(error, "RELEASE"):
                     can_release = False
                 elif self._delivery_limit and is_unsupported(error, "MAXDELIVERIES"):
-                    log.warning(
-                        "max_deliveries needs server 0.8.0: set the limit with EGROUP %s MAXDELIVERIES %d",
-                        self._group,
-                        self.options.max_deliveries,
-                    )
+                    await self._create_missing_group(call)
                     self._delivery_limit = ()
                 else:
                     raise
+
+    async def _create_missing_group(self, call: Call) -> None:
+        try:
+            await call.send([("EGROUP", self._group, "EXTEND", self._name, 1)])  # only tests whether the group exists
+        except SierraError as error:
+            if error.code != "NOTFOUND":
+                raise
+            await call.send([("EGROUP", self._group, *self._delivery_limit)])
 
     def _command(self, can_release: bool) -> Command:
         return (

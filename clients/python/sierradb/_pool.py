@@ -15,11 +15,11 @@ from ._connection import AsyncConnection, BlockingConnection, Connection
 from ._deadline import Deadline
 from ._endpoint import Endpoint
 from ._errors import SierraError, is_retryable, translate
-from ._json import leaves
+from ._protocol import contains
 
 _HANDSHAKE_SECONDS = 5
 _TRUSTED_IDLE_SECONDS = 0.01  # connections in constant use skip the system call that checks them
-_MAX_SLOTS = 10_000  # before version 8, redis-py has a default limit of 2**31 connections
+_MAX_SLOTS = 1000  # before version 8, redis-py has a default limit of 2**31 connections
 
 
 class Pool(ABC):
@@ -91,7 +91,7 @@ class Pool(ABC):
         connection = self._create(endpoint, deadline.timeout())
         try:
             await connection.open(deadline)
-            connection.needs_multi_probe = not await _guards_refused_multi(connection, deadline)
+            connection.needs_multi_probe = not await _has_safe_multi(connection, deadline)
         except BaseException:
             await connection.close()
             raise
@@ -117,8 +117,8 @@ class Pool(ABC):
     def _create(self, endpoint: Endpoint, timeout: float) -> Connection: ...
 
 
-async def _guards_refused_multi(connection: Connection, deadline: Deadline) -> bool:
-    """Returns whether the server is at least 0.7.0. Older servers run the writes behind a refused MULTI one by one."""
+async def _has_safe_multi(connection: Connection, deadline: Deadline) -> bool:
+    """Returns whether the server is at least 0.7.0. Older servers run the writes after a rejected MULTI one by one."""
     (info,) = await connection.exchange([("INFO", "server")], deadline)
     if not isinstance(info, redis.ResponseError):
         version = re.search(rb"sierradb_version:(\d+)\.(\d+)", info)
@@ -127,7 +127,7 @@ async def _guards_refused_multi(connection: Connection, deadline: Deadline) -> b
         raise info
     # Few application users may run INFO, but they can see the syntax of EGROUP, which has had START since 0.7.0.
     (syntax,) = await connection.exchange([("COMMAND", "DOCS", "EGROUP")], deadline)
-    return b"START" in leaves(syntax)
+    return contains(syntax, b"START")
 
 
 class BlockingPool(Pool):

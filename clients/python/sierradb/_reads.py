@@ -32,19 +32,23 @@ class Range(NamedTuple):
         return self.after + 1 if self.last is None else max(self.after, version - self.last) + 1
 
 
-class _Life(NamedTuple):
+class _Generation(NamedTuple):
     """Where the stream begins after its last deletion, and its oldest remaining version."""
 
     begins: int
     first: int | None
 
 
-_NEVER_WRITTEN = _Life(begins=0, first=None)
-_UNTRIMMED = _Life(begins=0, first=0)
+_NEVER_WRITTEN = _Generation(begins=0, first=None)
+_UNTRIMMED = _Generation(begins=0, first=0)
 
 
 class History:
-    """The events of a range, up to the version that the partition's leader reports. `load` fills a history."""
+    """The events of a range, up to the version that the partition's leader reports.
+
+    `load` alternates `request` and `receive` until `is_loaded`. The first request learns the version, and usually gets
+    all events: from the start, backward for `last`, or from the end of an earlier read. Later requests read forward.
+    """
 
     def __init__(self, wanted: Range, *, version: int | None = None, earlier: "History | None" = None) -> None:
         """`version` replaces the leader's version. The events of an `earlier` read are reused if they still exist."""
@@ -54,23 +58,24 @@ class History:
         self.is_loaded = False
         self.is_lagging = False
         self._has_version = version is not None
-        self._life = _NEVER_WRITTEN
+        self._generation = _NEVER_WRITTEN
         if earlier and wanted.last is None:
             self.events = list(earlier.events)
-            self._life = earlier._life
+            self._generation = earlier._generation
         self._is_reusing = bool(self.events)
         # A whole stream usually arrives in one page from version 0, which proves that nothing was trimmed.
-        self._needs_life = self._is_reusing or wanted.after != EMPTY or wanted.last is not None
+        self._needs_generation = self._is_reusing or wanted.after != EMPTY or wanted.last is not None
 
     @property
     def exists(self) -> bool:
         """Whether the stream has any event, in the range or not."""
-        return self._life.first is not None
+        return self._generation.first is not None
 
     @property
     def is_complete(self) -> bool:
-        if EMPTY < self.range.after < self._life.begins:
-            return False  # the caller's state comes from deleted events
+        after = self.range.after
+        if after != EMPTY and not self._generation.begins <= after <= self.version:
+            return False  # the caller's state comes from events that were deleted, or lost in a restore
         return len(self.events) > self.version - self._start()
 
     def request(self) -> list[Command]:
@@ -78,13 +83,12 @@ class History:
         commands: list[Command] = []
         if not self._has_version:
             commands.append((b"ESVER", stream))
-        if self._needs_life:
+        if self._needs_generation:
             commands.append((b"ESLIFE", stream))
         if self.range.last and not self._has_version:
             commands.append((b"ESCAN", stream, b"+", b"-", b"COUNT", min(self.range.last, _PAGE_EVENTS), *_FIELDS))
         else:
-            start = self.events[-1].version + 1 if self.events else self.range.start(self.version)
-            commands.append((b"ESCAN", stream, start, b"+", b"COUNT", _PAGE_EVENTS, *_FIELDS))
+            commands.append((b"ESCAN", stream, self._next_version(), b"+", b"COUNT", _PAGE_EVENTS, *_FIELDS))
         return commands
 
     def receive(self, replies: Iterator[Reply]) -> None:
@@ -94,52 +98,64 @@ class History:
             # The first answer stays the target: a replica may never reach the latest version of a busy stream.
             self.version = as_version(next(replies))
             self._has_version = True
-        life = as_map(next(replies)) if self._needs_life else None
+        generation = as_map(next(replies)) if self._needs_generation else None
         page = as_map(next(replies))
         stream = _as_text(self.range.stream)
         events = [decode(stream, row) for row in page[b"events"]]
 
         if self.version == EMPTY:
             self.events = []
-            self._life = _NEVER_WRITTEN
+            self._generation = _NEVER_WRITTEN
             self.is_loaded = True
-        elif life is None:
+        elif generation is None:
             self._receive_first_page(events)
         elif not is_backward:
-            self._receive_page(events, life, has_more=page[b"has_more"])
+            self._receive_page(events, generation, has_more=page[b"has_more"])
         elif not page[b"has_more"] or (events and events[-1].version <= self.range.start(self.version)):
-            self._receive_page(events[::-1], life, has_more=False)
+            self._receive_page(events[::-1], generation, has_more=False)
         # Otherwise, the backward page has missed the start of the range, and the next request reads forward.
 
     def _receive_first_page(self, events: list[Event]) -> None:
         self.events = events
         if len(events) > self.version and events[self.version].version == self.version:
             del events[self.version + 1 :]
-            self._life = _UNTRIMMED
+            self._generation = _UNTRIMMED
             self.is_loaded = True
         else:
-            self._needs_life = True
+            self._needs_generation = True
 
     def _receive_page(self, events: list[Event], reply: dict[bytes, Reply], *, has_more: bool) -> None:
-        life = _Life(reply[b"begins"], reply[b"first_version"])
+        generation = _Generation(reply[b"begins"], reply[b"first_version"])
         if self._is_reusing:
             self._is_reusing = False
-            if life != self._life or self.events[-1].version > self.version:
-                self.events = []
+            if not self._can_reuse(generation, events):
+                self.events = []  # the next request starts over
                 return
-        self._life = life
+            events = events[1:]
+        self._generation = generation
         self.events += events
 
-        expects_events = life.first is not None and max(life.first, self._start()) <= self.version
+        expects_events = generation.first is not None and max(generation.first, self._start()) <= self.version
         is_short = expects_events and (not self.events or self.events[-1].version < self.version)
         self.is_lagging = as_version(reply[b"last_version"]) < self.version or (is_short and not has_more)
         if not is_short and not self.is_lagging:
-            start = self._start()
+            first_remaining = self.version + 1 if generation.first is None else generation.first
+            start = max(self._start(), first_remaining)  # a trim between two pages must leave no gap
             self.events = [event for event in self.events if start <= event.version <= self.version]
             self.is_loaded = True
 
+    def _next_version(self) -> int:
+        if not self.events:
+            return self.range.start(self.version)
+        last = self.events[-1].version
+        return last if self._is_reusing else last + 1
+
+    def _can_reuse(self, generation: _Generation, page: list[Event]) -> bool:
+        """The page repeats the last known event, which differs after an erasure of the stream or a restore."""
+        return generation == self._generation and page[:1] == self.events[-1:]
+
     def _start(self) -> int:
-        return max(self.range.start(self.version), self._life.begins)
+        return max(self.range.start(self.version), self._generation.begins)
 
 
 def _as_text(stream: str | bytes | int) -> str:

@@ -119,7 +119,7 @@ class Store(BaseStore):
         """
         execution = Execution(self._new_call(), key, fingerprint, metadata)
         while True:
-            if outcome := run(execution.earlier_outcome()):
+            if key is not None and (outcome := run(execution.earlier_outcome(key))):
                 return outcome
             try:
                 with execution.attempt as attempt:

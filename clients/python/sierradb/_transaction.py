@@ -42,7 +42,7 @@ class Transaction(_BaseTransaction):
             allow_trimmed: Returns the remaining events instead of raising `TrimmedError`.
 
         Raises:
-            TrimmedError: Requested events are missing, or the stream was deleted since version `after`.
+            TrimmedError: Requested events are missing, or a deletion or restore has removed the version `after`.
         """
         (events,) = run(self._attempt.read([Range.of(stream, after, last)], allow_trimmed))
         return events

@@ -10,7 +10,7 @@ from ._batch import Batch
 from ._blocking import refuse_async, run
 from ._deadline import Deadline
 from ._events import Event
-from ._member import EXTENSION_INTERVAL_SECONDS, Handler, Member
+from ._member import EXTENSION_INTERVAL_SECONDS, Handler, Member, refuse_generator
 
 _handler_deadline: ContextVar[Deadline | None] = ContextVar("sierradb_handler_deadline", default=None)
 
@@ -106,6 +106,7 @@ class Worker:
             raise
         else:
             refuse_async(result)
+            refuse_generator(result)
             batch.finish(event)
 
     def _keep_extending(self) -> None:

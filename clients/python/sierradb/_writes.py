@@ -1,9 +1,9 @@
 """Appends, deadlines and erasures. Each write has an event id, which makes its retries idempotent."""
 
+import os
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
-from uuid import uuid4
 
 from ._call import Call
 from ._errors import WrongVersionError
@@ -38,8 +38,14 @@ class Write:
 
 def _encode(event: NewEvent, default_metadata: bytes) -> Command:
     metadata = default_metadata if event.metadata is None else serialize(event.metadata)
-    event_id = str(event.id or uuid4())
+    event_id = str(event.id) if event.id else _new_id()
     return event.name, b"PAYLOAD", serialize(event.data), b"METADATA", metadata, b"EVENT_ID", event_id
+
+
+def _new_id() -> str:
+    """Returns a random UUID, several times faster than `str(uuid4())`."""
+    digits = os.urandom(15).hex()
+    return f"{digits[:8]}-{digits[8:12]}-4{digits[12:15]}-8{digits[15:18]}-{digits[18:]}"
 
 
 def condition(version: int) -> Argument:
@@ -80,5 +86,5 @@ async def append(call: Call, stream: str, events: Sequence[NewEvent], expected: 
 
 
 async def erase(call: Call, stream: str) -> int:
-    (reply,) = await call.send([(b"EERASE", stream, b"-", b"+", b"EVENT_ID", str(uuid4()))], is_write=True)
+    (reply,) = await call.send([(b"EERASE", stream, b"-", b"+", b"EVENT_ID", _new_id())], is_write=True)
     return int(as_map(reply)[b"events"])

@@ -118,6 +118,13 @@ def test_forked_process_opens_its_own_connection(server, monkeypatch):
     assert len(server.received("INFO")) == 2
 
 
+@pytest.mark.parametrize("password", ["s3cret/x", "1234?s3cret", "s3cret#x"])
+def test_malformed_url_does_not_reveal_the_password(password):
+    with pytest.raises(ValueError, match="percent-encoded") as raised:
+        Store.connect(f"redis://app:{password}@127.0.0.1:9090")
+    assert "s3cret" not in str(raised.value)
+
+
 def test_closed_store_refuses_calls(connect, server):
     store = connect(server.url)
     store.close()

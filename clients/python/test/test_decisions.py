@@ -39,15 +39,16 @@ def test_round_trips(store, monkeypatch, operation, round_trips):
 
 
 def test_conflict_reads_only_new_events_and_restores_modified_data(store, server):
-    server.script("ESVER", 0, 1)
-    server.script("ESCAN", scan(row(0, "[10]")), scan(row(1, "[20]")))
-    server.script("EXEC", Error("EXECABORT WRONGVER current stream version is 1"))
+    server.script("ESVER", 1, 2)
+    server.script("ESCAN", scan(row(0, "[10]"), row(1, "[20]")), scan(row(1, "[20]"), row(2, "[30]")))
+    server.script("ESLIFE", {"begins": 0, "first_version": 0, "last_version": 2})
+    server.script("EXEC", Error("EXECABORT WRONGVER current stream version is 2"))
 
     def consume(tx):
         tx.append("cart", EVENT)
         return [event.data.pop() for event in tx.read("cart")]
 
-    assert store.decide(consume) == [10, 20]
+    assert store.decide(consume) == [10, 20, 30]
     assert [command.split()[2] for command in server.received("ESCAN")] == ["0", "1"]
 
 
@@ -60,6 +61,13 @@ def test_read_waits_for_a_lagging_replica(store, server):
 def test_last_event_of_a_stream_that_grows_during_the_read(store, server):
     server.script("ESCAN", {"has_more": 1, "events": [row(1)]}, scan(row(0), row(1)))
     assert [event.version for event in store.read("cart", last=1)] == [0]
+
+
+def test_trim_between_pages_leaves_no_gap(store, server):
+    server.script("ESVER", 2)
+    server.script("ESLIFE", {"begins": 0, "first_version": 2, "last_version": 2})
+    server.script("ESCAN", {"has_more": 1, "events": [row(0)]}, scan(row(2)))
+    assert [event.version for event in store.read("cart")] == [2]
 
 
 def test_exception_of_a_decision_is_unchanged(store):

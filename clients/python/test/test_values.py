@@ -59,6 +59,13 @@ def test_pydantic_models():
         amount: Decimal = pydantic.Field(alias="sum")
         detail: object = None
 
+    class Refund(Payment):
+        reason: str
+
+    class Order(pydantic.BaseModel):
+        payment: Payment
+
+    assert parse(serialize(Order(payment=Refund(sum=1, reason="late"))))["payment"]["reason"] == "late"
     payment = Payment(sum="0.10")
     assert Payment.model_validate(parse(serialize(payment))) == payment
     with pytest.raises(ValueError, match="inf"):

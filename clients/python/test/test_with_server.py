@@ -52,7 +52,7 @@ def test_only_the_requested_range_must_be_complete(store, command, stream):
     store.append(stream, *[EVENT] * 4)
     command("ETRIM", stream, "KEEP", 2)
     assert read(after=1) == read(last=2) == read(allow_trimmed=True) == [2, 3]
-    for options in ({}, {"after": 0}, {"last": 3}):
+    for options in ({}, {"after": 0}, {"after": 4}, {"last": 3}):
         with pytest.raises(TrimmedError):
             read(**options)
 
@@ -83,6 +83,20 @@ def test_change_during_a_decision(store, command, stream, trim, appends, seen):
 
     store.decide(decision)
     assert attempts == [[0, 1], seen]
+
+
+def test_erased_contents_are_not_reused_after_a_conflict(store, stream):
+    store.append(stream, NewEvent("Registered", "ada"))
+
+    def decision(tx):
+        contents = [event.data for event in tx.read(stream)]
+        if contents == ["ada"]:
+            store.erase(stream)
+            store.append(stream, EVENT)
+        tx.append(stream, EVENT)
+        return contents
+
+    assert store.decide(decision) == [None, 1]
 
 
 def test_life_of_a_receipt(connect, url, command, stream):

@@ -6,7 +6,7 @@ from datetime import timedelta
 from types import SimpleNamespace
 
 import pytest
-from fake_server import Error, page
+from fake_server import SILENCE, Error, page
 from sierradb import AsyncStore, Delay, Park, Store, time_left
 from sierradb._batch import Batch
 
@@ -85,6 +85,51 @@ def test_options_and_default_names(connect, server):
         connect(server.url).work("mail", handler=lambda event, stop=stop: stop.set(), **options)
     assert "MAXDELIVERIES 5 FROM LATEST" in server.received("EFEED")[0]
     assert len({poll.split()[3] for poll in server.received("EFEED")}) == 2
+
+
+@pytest.mark.parametrize(("reply", "is_created"), [(0, False), (Error("NOTFOUND no such group"), True)])
+def test_old_server_gets_the_limit_only_for_a_new_group(connect, server, stop, reply, is_created):
+    server.script("EFEED", Error("INVALIDARG expected AFTER, got 'MAXDELIVERIES'"), page("a"))
+    server.script("EGROUP", reply)
+    connect(server.url).work("mail", "a", lambda event: stop.set(), max_deliveries=5, stop=stop)
+    assert ("EGROUP mail MAXDELIVERIES 5" in server.received("EGROUP")) == is_created
+
+
+def test_worker_leaves_through_another_node(connect, server, second_server, stop, monkeypatch):
+    monkeypatch.setattr("sierradb._member._REQUEST_SECONDS", 1)
+    server.script("EFEED", page("a", "b"), SILENCE)
+    connect(server.url, second_server.url).work("mail", "a", lambda event: stop.set(), stop=stop)
+    assert settlement(second_server) == "REJECT 0 1  RELEASE"
+
+
+def test_generator_is_refused_and_not_acknowledged(connect, server):
+    server.script("EFEED", page("a"))
+    with pytest.raises(TypeError, match="generator"):
+        connect(server.url).work("mail", "a", lambda event: (yield))
+    assert settlement(server) == "REJECT 0 0  RELEASE"
+
+
+def test_end_of_the_event_loop_releases_running_events(server):
+    server.script("EFEED", page(*"abcdefgh"))
+    store = AsyncStore.connect(server.url)
+
+    async def main():
+        started = asyncio.Event()
+
+        async def handle(event):
+            started.set()
+            await asyncio.sleep(3600)
+
+        async def work():
+            async with store:
+                await store.work("mail", "a", handle, concurrency=8)
+
+        worker = asyncio.create_task(work())
+        await started.wait()
+        return worker
+
+    assert asyncio.run(main()).cancelled()
+    assert settlement(server).count("RELEASE") == 8
 
 
 def test_exit_counts_against_its_event(connect, server):
