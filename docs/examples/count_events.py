@@ -10,7 +10,6 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from redis import Redis
 from sierradb import Store
 
 
@@ -26,4 +25,4 @@ def count_events(store: Store, file: Path) -> None:
 
 if __name__ == "__main__":
     port = int(sys.argv[2]) if len(sys.argv) > 2 else 9090
-    count_events(Store(Redis(host="127.0.0.1", port=port, socket_timeout=15)), Path(sys.argv[1]))
+    count_events(Store.connect(f"redis://127.0.0.1:{port}"), Path(sys.argv[1]))

@@ -10,7 +10,6 @@ import signal
 import sys
 import threading
 
-from redis import Redis
 from sierradb import Event, Store
 
 
@@ -18,7 +17,7 @@ def handle(event: Event) -> None:
     print(event.stream, event.version, event.name, flush=True)
 
 
-store = Store(Redis.from_url(os.environ.get("STORE_URL", "redis://127.0.0.1:9090"), socket_timeout=15))
+store = Store.connect(os.environ.get("STORE_URL", "redis://127.0.0.1:9090"))
 stop = threading.Event()
 signal.signal(signal.SIGTERM, lambda *_: stop.set())
 store.work("billing", sys.argv[1], handle, stop=stop)

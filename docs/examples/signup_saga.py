@@ -6,10 +6,9 @@ Call sign_up with a new user stream for each request. Run this file to finish th
 import os
 from datetime import timedelta
 
-from redis import Redis
 from sierradb import Event, Filter, NewEvent, Store, Transaction
 
-store = Store(Redis.from_url(os.environ.get("STORE_URL", "redis://127.0.0.1:9090"), socket_timeout=15))
+store = Store.connect(os.environ.get("STORE_URL", "redis://127.0.0.1:9090"))
 EXPIRED_CLAIMS = Filter(names=["ClaimExpired"])
 
 
