@@ -15,6 +15,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import compressed_stores
+import decisions
 import group_outage
 import large_stores
 import rebuilds
@@ -165,7 +166,7 @@ def measure_outage(work: Path, cleanup: ExitStack, options: argparse.Namespace) 
         for measure in (group_outage.measure_healthy, group_outage.measure_recovery):
             print(f"\nConsumer group, cluster of {nodes}", flush=True)
             with ExitStack() as stack:
-                cluster = group_outage.start_cluster(stack, options.launcher, group_outage.PORT, nodes)
+                cluster = group_outage.start_cluster(stack, options.launcher, options.port, nodes, work)
                 measure(cluster, group_outage.PAGE_EVENTS, options.rounds + 1)
 
 
@@ -178,9 +179,9 @@ PEER_SECTIONS = {
 }
 BASELINE_SECTIONS = {"flood": measure_flood, "million": measure_million}
 SECTIONS = PEER_SECTIONS | BASELINE_SECTIONS | large_stores.SECTIONS | compressed_stores.SECTIONS | rebuilds.SECTIONS
-SECTIONS |= transfers.SECTIONS | recovery.SECTIONS | {"outage": measure_outage}
+SECTIONS |= transfers.SECTIONS | recovery.SECTIONS | decisions.SECTIONS | {"outage": measure_outage}
 PAGE_SECTIONS = ["sustained", "large-loads", "large-ids", "large-commands", *compressed_stores.SECTIONS, *PEER_SECTIONS]
-PAGE_SECTIONS += [*rebuilds.SECTIONS, *transfers.SECTIONS, *recovery.SECTIONS, "outage"]
+PAGE_SECTIONS += [*rebuilds.SECTIONS, *transfers.SECTIONS, *recovery.SECTIONS, *decisions.SECTIONS, "outage"]
 
 
 def prepare(peers: Path, sections: Sequence[str]) -> None:

@@ -143,8 +143,8 @@ def compare(clusters: dict[str, LocalCluster], count: int, rounds: int) -> None:
     report(rates)
 
 
-def start_cluster(stack: ExitStack, launcher: Path, port: int, nodes: int) -> LocalCluster:
-    cluster = stack.enter_context(LocalCluster(launcher, port, heap="768m"))
+def start_cluster(stack: ExitStack, launcher: Path, port: int, nodes: int, parent: Path | None = None) -> LocalCluster:
+    cluster = stack.enter_context(LocalCluster(launcher, port, parent, heap="768m"))
     cluster.start(range(nodes), nodes)
     if nodes > 1:
         cluster.settle()
