@@ -1,5 +1,5 @@
 /** Node.js fires a longer timer at once. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
+export const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** Checks an optional count. */
 export function checkCount(name: string, value: number | undefined): void {

@@ -11,6 +11,9 @@ interface Write {
 
 /** Writes that are stored atomically, and the conditions for storing them. */
 export class Batch {
+  /** Whether the application has chosen the id of an appended event. */
+  hasChosenIds = false;
+
   private readonly writes: Write[] = [];
   private readonly conditions = new Map<string, StreamState>();
 
@@ -23,6 +26,7 @@ export class Batch {
   /** Adds all of the events, or none if one cannot be encoded. */
   append(stream: string, events: readonly NewEvent[]): void {
     const encoded = events.map((event) => encodeEvent(event, this.defaultMetadata));
+    this.hasChosenIds ||= events.some((event) => event.id !== undefined);
     for (const words of encoded) {
       this.writes.push({ stream, command: ["EAPPEND", stream, ...words], isAppend: true });
     }

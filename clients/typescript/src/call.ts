@@ -13,6 +13,7 @@ import { onAbort } from "./signals.js";
 
 const FIRST_BACKOFF_MS = 10;
 const MAX_BACKOFF_MS = 500;
+const MAX_LAGGING_READS = 6;
 
 /** Interrupts the waits of a call that has ended. */
 class Interrupted extends Error {}
@@ -22,6 +23,7 @@ export class Call {
   private readonly interrupts = new Set<(error: Interrupted) => void>();
   private readonly removeLimit?: () => void;
   private ending?: { reason: unknown };
+  private laggingReads = 0;
   private backoffMs = FIRST_BACKOFF_MS;
 
   /** The call ends at its limit: a signal, or a number of milliseconds. */
@@ -70,12 +72,12 @@ export class Call {
 
   /** Sends a command that has an event id, and returns its reply. */
   write(command: Command): Promise<Reply> {
-    return this.store([command], false);
+    return this.sendWrites([command], false);
   }
 
   /** Sends a transaction whose writes have event ids, and returns the reply to each command. */
   transact(commands: readonly Command[]): Promise<Reply[]> {
-    return this.store([["MULTI"], ...commands, ["EXEC"]], true) as Promise<Reply[]>;
+    return this.sendWrites([["MULTI"], ...commands, ["EXEC"]], true) as Promise<Reply[]>;
   }
 
   /** Waits before a further attempt. Throws with the given cause if the call ends first. */
@@ -84,7 +86,13 @@ export class Call {
     if (this.ending) throw new RetryTimeoutError(false, cause);
   }
 
-  private async store(commands: readonly Command[], isTransaction: boolean): Promise<Reply> {
+  /** Waits for a lagging node, and leaves the node if the lag persists. */
+  awaitReplica(): Promise<void> {
+    if (++this.laggingReads % MAX_LAGGING_READS === 0) this.channel.failOver();
+    return this.pause("the node lags, or the stream's last event is lost");
+  }
+
+  private async sendWrites(commands: readonly Command[], isTransaction: boolean): Promise<Reply> {
     let failure: SierraError | undefined;
     let mayBeStored = false;
     while (!this.ending) {
@@ -93,7 +101,7 @@ export class Call {
       try {
         if (!connection.isReady) await this.wait(connection.opened);
         if (isTransaction && !connection.guardsTransactions) {
-          // An old server would execute the writes behind a rejected MULTI one by one.
+          // The server could execute the writes behind a rejected MULTI one by one.
           await this.wait(connection.send([["MULTI"], ["EXEC"]]));
         }
         if (this.ending || !connection.isReady) continue;
@@ -102,7 +110,7 @@ export class Call {
         return replies[replies.length - 1];
       } catch (error) {
         if (error instanceof Interrupted) {
-          if (isSent) this.abandon(connection);
+          if (isSent) connection.abandon();
           mayBeStored ||= isSent;
           break;
         }
@@ -117,12 +125,6 @@ export class Call {
       }
     }
     throw new RetryTimeoutError(mayBeStored, failure ?? this.ending?.reason);
-  }
-
-  /** An unanswered write may still wait in a buffer, and must not be sent after its call. */
-  private abandon(connection: Connection): void {
-    this.channel.failOver(connection);
-    connection.close(new Error("another call on the connection was cancelled"));
   }
 
   private recover(failed: Connection, error: SierraError, previous?: SierraError): Promise<void> {

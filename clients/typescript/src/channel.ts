@@ -14,7 +14,11 @@ const channelsOfClients = new WeakMap<RedisClient, Channel>();
 export class Channel {
   private current?: Connection;
 
-  constructor(readonly endpoints: Endpoints) {}
+  /** `blockMs` is how long the server may hold back a reply on purpose. */
+  constructor(
+    readonly endpoints: Endpoints,
+    private readonly blockMs = 0,
+  ) {}
 
   /** Returns the channel that all stores of a client share, since such stores need no closing. */
   static of(redis: RedisClient): Channel {
@@ -36,15 +40,17 @@ export class Channel {
   connection(): Connection {
     if (!this.current || this.current.isClosed) {
       const endpoint = this.endpoints.current;
-      this.current = new Connection(endpoint, () => this.endpoints.leave(endpoint));
+      this.current = new Connection(endpoint, this.blockMs, (fault) =>
+        this.endpoints.leave(endpoint, fault),
+      );
     }
     return this.current;
   }
 
   /** Sends later requests to the next node, if there is another one. */
-  failOver(failed: Connection): void {
-    if (failed !== this.current) return;
-    this.endpoints.leave(failed.endpoint);
+  failOver(failed = this.current): void {
+    if (!failed || failed !== this.current) return;
+    this.endpoints.leave(failed.endpoint, "refusal");
     if (this.endpoints.current !== failed.endpoint) this.drain();
   }
 
@@ -55,6 +61,6 @@ export class Channel {
   }
 
   disconnect(): void {
-    this.current?.close();
+    this.current?.abandon();
   }
 }

@@ -1,7 +1,17 @@
-import { createClient, ErrorReply, type RedisClientOptions, RESP_TYPES } from "redis";
-import type { Endpoint } from "./endpoints.js";
+import {
+  ConnectionTimeoutError,
+  createClient,
+  ErrorReply,
+  type RedisClientOptions,
+  RESP_TYPES,
+} from "redis";
+import { MAX_TIMER_MS } from "./arguments.js";
+import type { Endpoint, Fault } from "./endpoints.js";
 import { errorOf, hasCode, isTransient, SierraError } from "./errors.js";
 import type { Command, Reply } from "./protocol.js";
+
+/** A node counts as silent if a caller gives up after this time without any reply. */
+const SUSPICIOUS_SILENCE_MS = 1500;
 
 const COMMAND_OPTIONS = {
   typeMapping: { [RESP_TYPES.BLOB_STRING]: Buffer, [RESP_TYPES.MAP]: Array },
@@ -12,29 +22,32 @@ const COMMAND_OPTIONS = {
 export class Connection {
   /** Settles when the login has succeeded or failed. */
   readonly opened: Promise<void>;
-  /** Whether the server rejects the commands behind a rejected MULTI, as it does since 0.7.0. */
+  /** Whether writes can follow MULTI without a test that the server accepts MULTI. */
   guardsTransactions = false;
 
   private readonly client: ReturnType<typeof createClient>;
-  private readonly socket = new AbortController();
+  private readonly teardown = new AbortController();
   private readonly silence: NodeJS.Timeout;
   /** The functions that reject the unanswered requests. */
   private readonly pending = new Set<(error: SierraError) => void>();
+  private silentSince = 0;
   private state: "opening" | "ready" | "draining" | "closed" = "opening";
 
   /** Calls `onLost` if the node fails, closes the connection or does not reply in time. */
   constructor(
     readonly endpoint: Endpoint,
-    private readonly onLost: () => void,
+    blockMs: number,
+    private readonly onLost: (fault: Fault) => void,
   ) {
-    const { options, socketTimeoutMs } = endpoint;
+    const { options } = endpoint;
+    const socketTimeoutMs = Math.min(endpoint.socketTimeoutMs + blockMs, MAX_TIMER_MS);
     this.client = createClient({
       ...options,
       socket: {
         ...options.socket,
         reconnectStrategy: false,
         socketTimeout: undefined,
-        signal: this.socket.signal,
+        signal: this.teardown.signal,
       },
       commandOptions: COMMAND_OPTIONS,
       maintNotifications: "disabled",
@@ -42,7 +55,8 @@ export class Connection {
     this.client.on("error", (error) => this.fail(error));
     this.client.unref();
     this.silence = setTimeout(() => {
-      if (this.pending.size > 0) this.fail(new Error(`no reply for ${socketTimeoutMs} ms`));
+      if (this.pending.size > 0)
+        this.fail(new Error(`no reply for ${socketTimeoutMs} ms`), "silence");
     }, socketTimeoutMs);
     this.opened = this.open();
     this.opened.catch((error) => this.fail(error));
@@ -70,6 +84,14 @@ export class Connection {
     else this.state = "draining";
   }
 
+  /** Closes the connection of a cancelled request, which could otherwise still be sent. */
+  abandon(): void {
+    const reason = new Error("another call on the connection was cancelled");
+    const silentMs = this.pending.size > 0 ? performance.now() - this.silentSince : 0;
+    if (silentMs >= SUSPICIOUS_SILENCE_MS) this.fail(reason, "silence");
+    else this.close(reason);
+  }
+
   /** Closes the connection now, and discards the commands that are not yet sent. */
   close(reason: unknown = new Error("the client has closed the connection")): void {
     if (this.isClosed) return;
@@ -78,35 +100,39 @@ export class Connection {
     for (const reject of this.pending) reject(translate(reason));
     this.pending.clear();
     if (this.client.isOpen) this.client.destroy();
-    this.socket.abort(); // destroy() misses a socket that is still connecting
+    this.teardown.abort(); // destroy() misses a socket that is still connecting
   }
 
   private async open(): Promise<void> {
     await this.watch(this.client.connect());
-    this.guardsTransactions = await this.isAtLeastVersion07();
+    this.guardsTransactions = await this.probeTransactions();
     if (this.state === "opening") this.state = "ready";
   }
 
-  /** Looks for an argument that 0.7.0 has added, because many users may not run INFO. */
-  private async isAtLeastVersion07(): Promise<boolean> {
+  /**
+   * Returns whether the user may run MULTI, and the server rejects the commands behind a rejected
+   * MULTI. It does since 0.7.0, which also added START to EGROUP. Many users may not run INFO.
+   */
+  private async probeTransactions(): Promise<boolean> {
     try {
-      return contains(await this.send([["COMMAND", "DOCS", "EGROUP"]]), "START");
+      const [syntax] = await this.send([["COMMAND", "DOCS", "EGROUP"], ["MULTI"], ["EXEC"]]);
+      return contains(syntax, "START");
     } catch (error) {
       if (!isTransient(error) && hasCode(error, "NOPERM", "INVALIDARG", "ERR")) return false;
       throw error;
     }
   }
 
-  private fail(cause: unknown): void {
+  private fail(cause: unknown, fault: Fault = "disconnection"): void {
     if (this.isClosed) return;
     this.close(cause);
-    this.onLost();
+    this.onLost(cause instanceof ConnectionTimeoutError ? "silence" : fault);
   }
 
   /** Applies the socket timeout to a request. */
   private watch<T>(request: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      if (this.pending.size === 0) this.silence.refresh().ref();
+      if (this.pending.size === 0) this.restartTimeout();
       this.pending.add(reject);
       request.then(
         (reply) => {
@@ -122,9 +148,14 @@ export class Connection {
     });
   }
 
+  private restartTimeout(): void {
+    this.silentSince = performance.now();
+    this.silence.refresh().ref();
+  }
+
   private onAnswered(request: (error: SierraError) => void): void {
     this.pending.delete(request);
-    if (this.pending.size > 0) this.silence.refresh();
+    if (this.pending.size > 0) this.restartTimeout();
     else if (this.state === "draining") this.close();
     else this.silence.unref();
   }

@@ -1,7 +1,8 @@
 import type { Batch } from "./batch.js";
 import type { Call } from "./call.js";
-import { SierraError, WrongVersionError } from "./errors.js";
+import { hasCode, SierraError, WrongVersionError } from "./errors.js";
 import type { NewEvent } from "./events.js";
+import { readVersions } from "./history.js";
 import type { Receipt, RequestKey } from "./receipt.js";
 import { Attempt, type DecisionContext, type Transaction } from "./transaction.js";
 
@@ -66,15 +67,30 @@ async function runAttempt<E extends NewEvent>(
 }
 
 async function commit(call: Call, batch: Batch): Promise<Record<string, bigint>> {
+  const lowest = batch.hasChosenIds ? await lowestNewVersions(call, batch) : undefined;
   const versions = await batch.commit(call);
   // The server answers a repeated event id with the version of the original event.
-  if ([...batch.predictVersions()].some(([stream, version]) => versions.get(stream) !== version)) {
+  if (lowest && [...versions].some(([stream, version]) => version < (lowest.get(stream) ?? 0n))) {
     console.warn(
       "sierradb: a decision has repeated an event id, so nothing was stored and its result may " +
         "be wrong. To get the first result, use execute with a request key.",
     );
   }
   return Object.fromEntries(versions);
+}
+
+/** Returns the versions that the streams have at least, if the batch's events are new. */
+async function lowestNewVersions(call: Call, batch: Batch): Promise<Map<string, bigint>> {
+  const predicted = batch.predictVersions();
+  if (predicted.size > 0) return predicted;
+  const streams = batch.unconditionalStreams();
+  try {
+    const versions = await readVersions(call, streams);
+    return new Map(streams.map((stream, i) => [stream, versions[i] + 1n]));
+  } catch (error) {
+    if (hasCode(error, "NOPERM")) return new Map(); // the user may only write
+    throw error;
+  }
 }
 
 function outcomeOf({ result, versions }: Receipt, repeated: boolean): Outcome<unknown> {

@@ -1,5 +1,5 @@
 import type { Event, NewEvent } from "./events.js";
-import { Delay, Park, type Rejection } from "./rejections.js";
+import { Delay, Park, type Rejection, type Verdict } from "./rejections.js";
 import { LinkedController } from "./signals.js";
 
 /** After this time, no further event of a page begins, so that other members get their share. */
@@ -27,7 +27,7 @@ export class Dispatcher<E extends NewEvent> {
   private readonly rejections: Rejection[] = [];
   private readonly deadline = performance.now() + PAGE_TIME_MS;
   private isAbandoned = false;
-  private overdueHandlers = 0;
+  private readonly overdue = new Set<Event<E>>();
 
   constructor(
     events: readonly Event<E>[],
@@ -41,7 +41,7 @@ export class Dispatcher<E extends NewEvent> {
 
   /** Whether a handler is still running after its timeout. */
   get isOverdue(): boolean {
-    return this.overdueHandlers > 0;
+    return this.overdue.size > 0;
   }
 
   /** Begins no further events. */
@@ -76,52 +76,50 @@ export class Dispatcher<E extends NewEvent> {
         await this.handleWithinTimeout(event);
         this.blocked.delete(stream);
       } catch (error) {
-        if (!isRequested(error)) {
-          console.warn(
-            "sierradb: rejecting version %s of %j:",
-            `${event.version}`,
-            event.stream,
-            error,
-          );
-        }
-        this.rejections.push({ kind: "failed", partition, sequence, error });
+        this.rejections.push({ partition, sequence, ...this.verdictOn(event, error) });
       }
     }
   }
 
-  private async handleWithinTimeout(event: Event<E>): Promise<void> {
-    const { timeoutMs } = this.options;
-    if (timeoutMs === undefined) return this.handle(event, this.stop);
-
-    const controller = new LinkedController(this.stop);
-    let timeout: Error | undefined;
-    const timer = setTimeout(() => {
-      timeout = new DOMException(`the handler has exceeded ${timeoutMs} ms`, "TimeoutError");
-      this.overdueHandlers++;
-      controller.abort(timeout);
-    }, timeoutMs);
-    const [outcome] = await Promise.allSettled([this.handle(event, controller.signal)]);
-    clearTimeout(timer);
-    controller.unlink();
-
-    if (timeout) {
-      this.overdueHandlers--;
-      throw timeout;
-    }
-    if (outcome.status === "rejected") throw outcome.reason;
+  private verdictOn({ stream, version }: Event<E>, error: unknown): Verdict {
+    if (error instanceof Delay || error instanceof Park) return { kind: "failed", error };
+    // An interruption must not count against the event.
+    if (this.stop.aborted && !(error instanceof HandlerTimeout)) return { kind: "released" };
+    console.warn("sierradb: rejecting version %s of %j:", `${version}`, stream, error);
+    return { kind: "failed", error };
   }
 
-  private async handle(event: Event<E>, signal: AbortSignal): Promise<void> {
+  private async handleWithinTimeout(event: Event<E>): Promise<unknown> {
+    const { handler } = this;
+    const { timeoutMs } = this.options;
+    if (timeoutMs === undefined) return handler(event, this.stop);
+
+    const controller = new LinkedController(this.stop);
+    const deadline = performance.now() + timeoutMs;
+    const timer = setTimeout(() => {
+      this.overdue.add(event);
+      controller.abort(new HandlerTimeout(timeoutMs));
+    }, timeoutMs);
+    // A synchronous handler keeps the timer from firing.
+    const isLate = () => this.overdue.has(event) || performance.now() > deadline;
     try {
-      await this.handler(event, signal);
+      await handler(event, controller.signal);
+      if (!isLate()) return;
     } catch (error) {
-      // An interruption must not count against the event.
-      if (this.stop.aborted && !isRequested(error)) throw new Delay(1, "the worker has stopped");
-      throw error;
+      if (!isLate()) throw error;
+    } finally {
+      clearTimeout(timer);
+      controller.unlink();
+      this.overdue.delete(event);
     }
+    throw new HandlerTimeout(timeoutMs);
   }
 }
 
-function isRequested(error: unknown): boolean {
-  return error instanceof Delay || error instanceof Park;
+class HandlerTimeout extends Error {
+  override readonly name = "TimeoutError";
+
+  constructor(timeoutMs: number) {
+    super(`the handler has exceeded ${timeoutMs} ms`);
+  }
 }

@@ -1,8 +1,14 @@
+import { isIP } from "node:net";
 import type { ConnectionOptions as TlsOptions } from "node:tls";
 import type { RedisClientOptions } from "redis";
 import { checkTimeout } from "./arguments.js";
 
 const DEFAULT_SOCKET_TIMEOUT_MS = 10_000;
+const CONNECT_TIMEOUT_MS = 2000;
+/** How long a silent node is avoided, since each try costs a socket timeout. */
+const QUARANTINE_MS = 30_000;
+/** Limits the reconnections while all nodes refuse a request, as for an offline partition. */
+const MIN_STAY_MS = 1000;
 
 export interface ConnectionOptions {
   /** The user for URLs without credentials. */
@@ -21,9 +27,14 @@ export interface Endpoint {
   readonly socketTimeoutMs: number;
 }
 
+/** Why a node is left. After a refusal, its connection still works. */
+export type Fault = "refusal" | "disconnection" | "silence";
+
 /** The nodes of a store, and the one that new connections use. */
 export class Endpoints {
   private index = 0;
+  private stayUntil = 0;
+  private readonly quarantineEnds = new Map<Endpoint, number>();
 
   private constructor(private readonly all: readonly Endpoint[]) {}
 
@@ -45,8 +56,18 @@ export class Endpoints {
   }
 
   /** Moves to the next node, unless an earlier failure has already left this one. */
-  leave(failed: Endpoint): void {
-    if (failed === this.current) this.index = (this.index + 1) % this.all.length;
+  leave(failed: Endpoint, fault: Fault): void {
+    const now = performance.now();
+    if (fault === "silence") this.quarantineEnds.set(failed, now + QUARANTINE_MS);
+    if (failed !== this.current) return;
+    if (fault === "refusal") {
+      if (now < this.stayUntil) return;
+      this.stayUntil = now + MIN_STAY_MS;
+    }
+    const others = [...this.all.slice(this.index + 1), ...this.all.slice(0, this.index)];
+    const responsive = others.find((other) => (this.quarantineEnds.get(other) ?? 0) <= now);
+    const next = fault === "refusal" ? responsive : (responsive ?? others.at(0));
+    if (next) this.index = this.all.indexOf(next);
   }
 }
 
@@ -60,10 +81,12 @@ function parseEndpoint(text: string, options: ConnectionOptions): Endpoint {
   const isSecure = url.protocol === "rediss:";
   if (tls && !isSecure) throw new TypeError("the option tls needs URLs that begin with rediss://");
 
-  const address = { host: url.hostname.replace(/^\[|\]$/g, ""), port: Number(url.port || 6379) };
+  const host = url.hostname.replace(/^\[|\]$/g, "");
+  const servername = isIP(host) ? undefined : host;
+  const tcp = { host, port: Number(url.port || 6379), connectTimeout: CONNECT_TIMEOUT_MS };
   return {
     options: {
-      socket: isSecure ? { ...tls, ...address, tls: true } : address,
+      socket: isSecure ? { servername, ...tls, ...tcp, tls: true } : tcp,
       username: decodeURIComponent(url.username) || username,
       password: decodeURIComponent(url.password) || password,
     },

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { randomUUID } from "node:crypto";
 import { isUint8Array } from "node:util/types";
-import { parse, type Parser, stringify } from "./json.js";
+import { parse, type Parser, STORE_PROPERTIES, stringify } from "./json.js";
 import type { Command } from "./protocol.js";
 
 /** An event to store. `data` and `metadata` are stored as JSON, unless they are bytes. */
@@ -84,15 +84,19 @@ export function decodeEvents<E extends NewEvent>(
   return rows.map((row) => new StoredEvent(row, parser, stream) as Envelope as Event<E>);
 }
 
-class StoredEvent implements Envelope {
-  /** `data` is an own property, so that `{ ...event }` includes it. */
-  static readonly #dataProperty: PropertyDescriptor = {
-    enumerable: true,
-    get(this: StoredEvent): unknown {
-      return (this.#data ??= this.#parse(this.payload));
-    },
-  };
+/** A private field would be unreachable through a Proxy. */
+const CACHE = Symbol("cache");
 
+/** `data` is an own property, so that `{ ...event }` includes it. */
+const DATA_PROPERTY: PropertyDescriptor = {
+  enumerable: true,
+  get(this: StoredEvent): unknown {
+    const cache = this[CACHE];
+    return (cache.data ??= decodeValue(this.payload, cache.parser));
+  },
+};
+
+class StoredEvent implements Envelope {
   id: string;
   stream: string;
   name: string;
@@ -103,31 +107,34 @@ class StoredEvent implements Envelope {
   partition: number;
   sequence: bigint;
 
-  readonly #parser: Parser;
-  #data: unknown;
-  #meta: unknown;
+  declare readonly [CACHE]: { parser: Parser; data?: unknown; meta?: unknown };
 
   constructor(row: Row, parser: Parser, scannedStream?: string) {
     const [version, name, payload, metadata, id, millis, partition, sequence, stream] = row;
     this.id = id.toString();
     this.stream = scannedStream ?? String(stream);
     this.name = name.toString();
-    this.payload = payload ?? NO_BYTES;
-    this.metadata = metadata ?? NO_BYTES;
+    this.payload = copy(payload);
+    this.metadata = copy(metadata);
     this.time = new Date(millis);
     this.version = BigInt(version);
     this.partition = partition;
     this.sequence = BigInt(sequence);
-    this.#parser = parser;
-    Object.defineProperty(this, "data", StoredEvent.#dataProperty);
+    Object.defineProperty(this, CACHE, { value: { parser }, writable: true });
+    Object.defineProperty(this, "data", DATA_PROPERTY);
   }
 
   get meta(): unknown {
-    return (this.#meta ??= this.#parse(this.metadata));
+    const cache = this[CACHE];
+    return (cache.meta ??= decodeValue(this.metadata, cache.parser));
   }
 
   set meta(value: unknown) {
-    this.#meta = value;
+    this[CACHE].meta = value;
+  }
+
+  get [STORE_PROPERTIES](): true {
+    return true;
   }
 
   toJSON(): object {
@@ -143,10 +150,15 @@ class StoredEvent implements Envelope {
       sequence: Number(this.sequence),
     };
   }
+}
 
-  #parse(bytes: Buffer): unknown {
-    return bytes.length > 0 ? this.#parser(bytes.toString()) : undefined;
-  }
+function decodeValue(bytes: Buffer, parser: Parser): unknown {
+  return bytes.length > 0 ? parser(bytes.toString()) : undefined;
+}
+
+/** An application can modify an event's bytes, and a further attempt decodes the same row. */
+function copy(bytes: Buffer | null): Buffer {
+  return bytes?.length ? Buffer.from(bytes) : NO_BYTES;
 }
 
 /** Returns bytes as a property: parsed, with large integers as strings, or else in Base64. */

@@ -8,8 +8,10 @@ import type { Parser } from "./json.js";
 import { type Command, field, type Reply } from "./protocol.js";
 import { onAbort } from "./signals.js";
 
+const BLOCK_MS = 500;
+
 /** The arguments of a poll that waits for events. */
-export const AWAIT_EVENTS = ["BLOCK", "500", ...FEED_FIELDS];
+export const AWAIT_EVENTS = ["BLOCK", `${BLOCK_MS}`, ...FEED_FIELDS];
 
 /** Selects events of the feed. An event must match one prefix and one name. */
 export interface FeedOptions {
@@ -58,7 +60,7 @@ export class Poller<E extends NewEvent> {
     endpoints: Endpoints,
     private readonly parser: Parser,
   ) {
-    this.channel = new Channel(endpoints);
+    this.channel = new Channel(endpoints, BLOCK_MS);
   }
 
   /** Repeats an EFEED until it returns a page. Returns undefined once the signal has aborted. */

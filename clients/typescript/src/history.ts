@@ -49,10 +49,12 @@ export async function readHistory(
   checkCount("last", last);
   const after = max(BigInt(range.after ?? EMPTY), EMPTY);
   const rows = earlier ? [...earlier.rows] : [];
-  let scan =
-    last === undefined || earlier
-      ? await scanAfter(call, stream, max(after, newest(rows)))
-      : await scanLast(call, stream, last);
+  const overlap = rows.pop();
+  let scan = overlap
+    ? await scanAfter(call, stream, BigInt(overlap[0]) - 1n)
+    : await scanFirst(call, stream, after, last);
+  // The newest known event reveals an erasure, a deletion or a restore.
+  if (overlap && !isSameEvent(overlap, scan.rows.at(0))) return readHistory(call, stream, range);
 
   // Later versions are ignored, since a replica may never reach the end of a busy stream.
   const version = scan.leaderVersion;
@@ -64,11 +66,11 @@ export async function readHistory(
     if (scan.replicaVersion >= version && (position >= version || !exists)) {
       const remaining = exists ? between(rows, max(skipped + 1n, scan.oldest), version) : [];
       const expectedCount = version - max(skipped, scan.begins - 1n);
-      const startsBeforeDeletion = after !== EMPTY && after < scan.begins;
-      const isComplete = remaining.length >= expectedCount && !startsBeforeDeletion;
+      const isForeignVersion = after !== EMPTY && (after < scan.begins || after > version);
+      const isComplete = remaining.length >= expectedCount && !isForeignVersion;
       return { version, exists, rows: remaining, isComplete };
     }
-    if (!scan.hasMore) await call.pause("the node lags, or the stream's last event is lost");
+    if (!scan.hasMore) await call.awaitReplica();
     scan = await scanAfter(call, stream, position);
   }
 }
@@ -77,6 +79,10 @@ export async function readHistory(
 export async function readVersions(call: Call, streams: readonly string[]): Promise<bigint[]> {
   const replies = await call.read(streams.map((stream) => ["ESVER", stream]));
   return replies.map(versionOf);
+}
+
+function scanFirst(call: Call, stream: string, after: bigint, last?: number): Promise<Scan> {
+  return last === undefined ? scanAfter(call, stream, after) : scanLast(call, stream, last);
 }
 
 function scanAfter(call: Call, stream: string, version: bigint): Promise<Scan> {
@@ -112,6 +118,12 @@ async function scanPage(
     rows: field(page, "events") as Row[],
     hasMore: Boolean(field(page, "has_more")),
   };
+}
+
+function isSameEvent([, name, , , id]: Row, other: Row | undefined): boolean {
+  if (!other) return false;
+  const [, otherName, , , otherId] = other;
+  return String(id) === String(otherId) && String(name) === String(otherName);
 }
 
 function between(rows: readonly Row[], first: bigint, last: bigint): Row[] {

@@ -20,19 +20,8 @@ const MARKED_INTEGER = new RegExp(`"${MARK}(-?\\d+)"`, "g");
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 const MANY_DIGITS = /\d{16}/;
 
-/** Recognizes the objects whose contents JSON.stringify drops or garbles. */
-const OPAQUE_TYPES = [
-  types.isMap,
-  types.isSet,
-  types.isMapIterator,
-  types.isSetIterator,
-  types.isGeneratorObject,
-  types.isPromise,
-  types.isRegExp,
-  types.isNativeError,
-  types.isAnyArrayBuffer,
-  types.isArrayBufferView,
-];
+/** Marks an object whose properties are stored, although it has a `toJSON` for display. */
+export const STORE_PROPERTIES = Symbol("store properties");
 
 /** Like JSON.stringify, but writes a bigint as an integer, and refuses to lose a value. */
 export function stringify(value: unknown): string {
@@ -43,6 +32,10 @@ export function stringify(value: unknown): string {
 
 function replace(this: Record<string, unknown>, key: string, value: unknown): unknown {
   if (typeof value === "bigint") return `${MARK}${value}`;
+  if (isRoundedInteger(value)) return `${MARK}${BigInt(value)}`;
+  if (typeof value === "object" && STORE_PROPERTIES in Object(this[key])) {
+    return { ...(this[key] as object) };
+  }
   const loss = describeLoss(this, key, value);
   if (loss === undefined) return value;
   const place = key === "" ? "" : ` at "${key}"`;
@@ -65,13 +58,22 @@ function describeLoss(
       return Array.isArray(parent) ? `an element of type ${typeof value}` : undefined;
     case "object":
       if (value === null) return types.isDate(parent[key]) ? "an invalid Date" : undefined;
-      if (value.constructor === Object || Array.isArray(value)) return undefined;
-      return OPAQUE_TYPES.some((is) => is(value))
-        ? Object.prototype.toString.call(value)
-        : undefined;
+      return hasHiddenContents(value) ? Object.prototype.toString.call(value) : undefined;
     default:
       return undefined;
   }
+}
+
+/** JSON.stringify replaces the last digits of such a number by zeros. */
+function isRoundedInteger(value: unknown): value is number {
+  return typeof value === "number" && Math.abs(value) > 2 ** 53 && Math.abs(value) < 1e21;
+}
+
+/** Recognizes the built-in objects that JSON.stringify writes as `{}`, such as a Map. */
+function hasHiddenContents(value: object): boolean {
+  if (Array.isArray(value) || ArrayBuffer.isView(value)) return types.isDataView(value);
+  if (Object.prototype.toString.call(value) === "[object Object]") return false;
+  return Object.keys(value).length === 0 && !types.isBoxedPrimitive(value);
 }
 
 /** Like JSON.parse, but converts each integer beyond 2^53 from its digits, by default to a bigint. */

@@ -19,8 +19,9 @@ export class Delay extends Error {
 export class Park extends Error {}
 
 /** Returns an event, and the later events of its stream, to the group. */
-export type Rejection = Pick<Event, "partition" | "sequence"> &
-  ({ kind: "released" } | { kind: "failed"; error: unknown });
+export type Rejection = Pick<Event, "partition" | "sequence"> & Verdict;
+
+export type Verdict = { kind: "released" } | { kind: "failed"; error: unknown };
 
 /** Without `canRelease`, the shortest delay replaces a release, which needs 0.8.0 on all nodes. */
 export function rejectionArguments(rejection: Rejection, canRelease: boolean): Command {
@@ -28,7 +29,7 @@ export function rejectionArguments(rejection: Rejection, canRelease: boolean): C
   if (rejection.kind === "released") {
     return canRelease
       ? [...words, "", "RELEASE"]
-      : [...words, "the worker has not begun the event", "DELAY", "1"];
+      : [...words, "the worker has returned the event", "DELAY", "1"];
   }
   const { error } = rejection;
   words.push(describe(error).slice(0, MAX_REASON_LENGTH));

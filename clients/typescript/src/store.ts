@@ -54,6 +54,7 @@ export type StoredResult<T> = T extends void ? null : Stored<T>;
 /** An event store. `E` is the union of the application's event types. */
 export class Store<E extends NewEvent = NewEvent> {
   private readonly channel: Channel;
+  private readonly ownsChannel: boolean;
   private readonly parser: Parser;
   private readonly runningCalls = new Set<Call>();
   private readonly runningWorkers = new Set<Promise<void>>();
@@ -86,6 +87,7 @@ export class Store<E extends NewEvent = NewEvent> {
   constructor(endpoints: Endpoints, options: StoreOptions);
   constructor(source: RedisClient | Endpoints, options: StoreOptions = {}) {
     this.channel = source instanceof Endpoints ? new Channel(source) : Channel.of(source);
+    this.ownsChannel = source instanceof Endpoints;
     this.parser = options.parse ?? parse;
   }
 
@@ -114,7 +116,9 @@ export class Store<E extends NewEvent = NewEvent> {
    * Runs a decision, stores its events exactly once, and returns its result. The decision runs
    * again if a stream that it has read changes first. If the decision throws, nothing is stored.
    */
-  async decide<T>(decision: Decision<E, T>, { signal, metadata }: WriteOptions = {}): Promise<T> {
+  async decide<T>(decision: Decision<E, T>, options: WriteOptions = {}): Promise<T> {
+    const { signal, metadata, key } = options as ExecuteOptions;
+    if (key !== undefined) throw new TypeError("decide takes no request key: use execute");
     const { result } = await this.execute(decision, { signal, metadata });
     return result;
   }
@@ -142,6 +146,9 @@ export class Store<E extends NewEvent = NewEvent> {
     options: ExecuteOptions = {},
   ): Promise<Outcome<unknown>> {
     const { key, fingerprint, metadata } = options;
+    if (key === undefined && fingerprint !== undefined) {
+      throw new TypeError("the option fingerprint needs a key");
+    }
     const requestKey = key === undefined ? undefined : new RequestKey(key, fingerprint);
     return this.withCall(options, (call) => {
       const context = { call, parser: this.parser, metadata, histories: new Map() };
@@ -215,7 +222,8 @@ export class Store<E extends NewEvent = NewEvent> {
     await Promise.allSettled(this.runningWorkers);
     this.isClosed = true;
     for (const call of this.runningCalls) call.end(new Error("the store was closed"));
-    this.channel.disconnect();
+    if (this.ownsChannel) this.channel.disconnect();
+    else this.channel.drain();
   }
 
   private async runWorker(

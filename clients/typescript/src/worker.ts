@@ -2,6 +2,7 @@ import { setMaxListeners } from "node:events";
 import { checkCount, checkTimeout } from "./arguments.js";
 import { Call } from "./call.js";
 import type { Channel } from "./channel.js";
+import type { Connection } from "./connection.js";
 import { Dispatcher, type DispatchOptions, type Handler } from "./dispatcher.js";
 import { RetryTimeoutError } from "./errors.js";
 import type { NewEvent } from "./events.js";
@@ -14,7 +15,8 @@ const EXTENSION_INTERVAL_MS = 1000;
 const EXTENSION_MS = 30_000;
 /** How long a stopping worker waits for its poll, whose page it must release. */
 const POLL_GRACE_MS = 2000;
-const LEAVE_TIMEOUT_MS = 5000;
+const LEAVE_TIMEOUT_MS = 2500;
+const LEAVE_ATTEMPTS = 2;
 
 export interface WorkOptions extends MemberOptions, DispatchOptions {}
 
@@ -100,14 +102,19 @@ export class Worker<E extends NewEvent> {
   }
 
   private async leave(): Promise<void> {
+    const send = (connection: Connection) => this.member.leave(connection, this.settlement);
+    let cause = "no node has answered";
     try {
-      await this.poller.poll(AbortSignal.timeout(LEAVE_TIMEOUT_MS), (connection) =>
-        this.member.leave(connection, this.settlement),
-      );
-    } catch {
-      // The member times out instead, and its page is delivered again.
+      for (let attempt = 0; attempt < LEAVE_ATTEMPTS; attempt++) {
+        if (await this.poller.poll(AbortSignal.timeout(LEAVE_TIMEOUT_MS), send)) return;
+      }
+    } catch (error) {
+      cause = String(error);
     } finally {
       this.poller.disconnect();
+    }
+    if (this.settlement) {
+      console.warn("sierradb: cannot leave the group, which may repeat the last page:", cause);
     }
   }
 }

@@ -5,7 +5,16 @@ import { describe, test } from "node:test";
 import { promisify } from "node:util";
 import { createClient } from "redis";
 import { DiskFullError, Store, WrongVersionError } from "sierradb";
-import { DISCONNECT, FakeNode, inTurn, setUp, SILENCE, until } from "./fake-node.mjs";
+import {
+  DISCONNECT,
+  FakeNode,
+  inTurn,
+  LOGIN_PROBE,
+  row,
+  setUp,
+  SILENCE,
+  until,
+} from "./fake-node.mjs";
 
 const EVENTS = [{ name: "Added" }];
 
@@ -29,7 +38,10 @@ describe("error replies", () => {
       assert.equal((await store.follow().next()).value.token, "idle");
     },
     async conflict(t, error) {
-      const { store } = await setUp(t, { EAPPEND: inTurn(error), EXEC: inTurn(error) });
+      const { store } = await setUp(t, {
+        EAPPEND: inTurn(error),
+        EXEC: inTurn(LOGIN_PROBE, error),
+      });
       await assert.rejects(store.append("a", EVENTS), WrongVersionError);
       const decision = t.mock.fn((tx) => tx.append("a", ...EVENTS));
       await store.decide(decision);
@@ -56,10 +68,11 @@ describe("failover", () => {
   };
   for (const [name, fault] of Object.entries(faults)) {
     test(`moves all requests to the next node when the first ${name}`, async (t) => {
-      const { node: healthy } = await setUp(t);
-      const faulty = await FakeNode.start(t, { EAPPEND: () => fault });
-      const store = await Store.connect([faulty.url, healthy.url], { socketTimeoutMs: 1000 });
-      t.after(() => store.close());
+      const {
+        first: faulty,
+        second: healthy,
+        store,
+      } = await connectToBoth(t, { EAPPEND: () => fault }, {}, { socketTimeoutMs: 2000 });
       await Promise.all([store.append("a", EVENTS), store.append("b", EVENTS)]);
       const stored = new Set(healthy.received("EAPPEND").map(String));
       assert.equal(stored.size, 2);
@@ -67,6 +80,41 @@ describe("failover", () => {
       await until(() => faulty.sockets.size === 0);
     });
   }
+
+  async function connectToBoth(t, firstScript, secondScript, options) {
+    t.mock.method(console, "warn", () => {});
+    const first = await FakeNode.start(t, firstScript);
+    const second = await FakeNode.start(t, secondScript);
+    const store = await Store.connect([first.url, second.url], options);
+    t.after(() => store.close());
+    return { first, second, store };
+  }
+
+  test("an election does not lead back to a silent node", async (t) => {
+    const election = new Error("TRYAGAIN no leader");
+    const { first, store } = await connectToBoth(
+      t,
+      { EAPPEND: () => SILENCE },
+      { EAPPEND: inTurn(election, election) },
+      { socketTimeoutMs: 2000 },
+    );
+    await store.append("a", EVENTS);
+    assert.equal(first.received("EAPPEND").length, 1);
+  });
+
+  test("a node that keeps lagging is left", async (t) => {
+    const { second, store } = await connectToBoth(t, { ESVER: () => 0 });
+    second.rows = [row(0)];
+    assert.equal((await store.read("a")).length, 1);
+  });
+
+  test("a stopping worker acknowledges on the next node if its own is silent", async (t) => {
+    const { second, store } = await connectToBoth(t, {
+      EFEED: inTurn({ token: "page", events: [row(0)] }, SILENCE),
+    });
+    await store.work("group", () => void store.close());
+    assert.deepEqual(second.received("EFEED")[0].slice(-3), ["ACK", "page", "LEAVE"]);
+  });
 
   test("connect skips a node that drops the login, and reports a wrong password", async (t) => {
     const { node } = await setUp(t);

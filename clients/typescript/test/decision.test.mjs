@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { inTurn, row, setUp } from "./fake-node.mjs";
+import { inTurn, LOGIN_PROBE, row, setUp } from "./fake-node.mjs";
 
 const ADDED = { name: "Added" };
 
@@ -30,10 +30,16 @@ describe("round trips", () => {
     assert.equal(node.roundTrips.length, 2);
   });
 
+  test("a user without MULTI sends no write", async (t) => {
+    const { store, node } = await setUp(t, { MULTI: () => new Error("NOPERM denied") });
+    await assert.rejects(store.append("a", [ADDED, ADDED]), { code: "NOPERM" });
+    assert.deepEqual(node.received("EAPPEND"), []);
+  });
+
   test("a server before 0.7.0 gets no write behind a rejected MULTI", async (t) => {
     const { store, node } = await setUp(t, {
       COMMAND: () => ({ egroup: { arguments: [{ token: "LATEST" }] } }),
-      MULTI: () => new Error("NOPERM denied"),
+      MULTI: inTurn("OK", new Error("NOPERM revoked")),
     });
     await assert.rejects(store.append("a", [ADDED, ADDED]), { code: "NOPERM" });
     assert.deepEqual(node.received("EAPPEND"), []);
@@ -41,20 +47,23 @@ describe("round trips", () => {
 });
 
 test("after a conflict, a decision fetches only new events, and sees none of its changes", async (t) => {
-  const { store, node } = await setUp(t, { EXEC: inTurn(new Error("EXECABORT WRONGVER changed")) });
+  const { store, node } = await setUp(t, {
+    EXEC: inTurn(LOGIN_PROBE, new Error("EXECABORT WRONGVER changed")),
+  });
   node.rows = [row(0), row(1)];
   const seen = [];
   await store.decide(async (tx) => {
     const events = await tx.read("a");
     seen.push(JSON.stringify(events.map((event) => event.data)));
     events[0].data.isChanged = true;
+    events[0].payload.fill(0);
     node.rows = [row(0), row(1), row(2)];
     tx.append("a", ADDED);
   });
   assert.deepEqual(seen, ["[{},{}]", "[{},{},{}]"]);
   assert.deepEqual(
     node.received("ESCAN").map(([, , start]) => start),
-    ["0", "2"],
+    ["0", "1"],
   );
 });
 
@@ -103,6 +112,12 @@ test("a finished transaction rejects all use", async (t) => {
   await assert.rejects(unawaited, /finished/);
 });
 
+test("a misplaced key or fingerprint is refused", async (t) => {
+  const { store } = await setUp(t);
+  await assert.rejects(store.decide(String, { key: "request" }), /use execute/);
+  await assert.rejects(store.execute(String, { fingerprint: "body" }), /needs a key/);
+});
+
 describe("values", () => {
   test("a value that JSON would lose is refused", async (t) => {
     const { store, node } = await setUp(t);
@@ -111,6 +126,8 @@ describe("values", () => {
       -Infinity,
       new Map(),
       new Set(),
+      new URLSearchParams("a=1"),
+      new Error("lost"),
       new Date(NaN),
       [undefined],
       Symbol(),
@@ -140,6 +157,19 @@ describe("values", () => {
       partition: 0,
       sequence: 0,
     });
+  });
+
+  test("large numbers and nested events are stored exactly, also through a proxy", async (t) => {
+    const { store, node } = await setUp(t);
+    node.rows = [row(0, { payload: "9223372036854775807" })];
+    const [event] = await store.read("a");
+    await store.append("a", [
+      { ...ADDED, data: [2 ** 60, Uint8Array.of(7), new Proxy(event, {})] },
+    ]);
+    assert.match(
+      node.received("EAPPEND")[0].at(-1),
+      /^\[1152921504606846976,{"0":7},.*"data":9223372036854775807}]$/,
+    );
   });
 
   test("the application's parser reads data and metadata", async (t) => {

@@ -7,6 +7,9 @@ import { Store } from "sierradb";
 export const SILENCE = Symbol("no further replies on this connection");
 export const DISCONNECT = Symbol("closes the connection");
 
+/** The reply to the EXEC with which a new connection tests its permissions. */
+export const LOGIN_PROBE = [];
+
 /** Returns an event as ESCAN and EFEED do. */
 export function row(
   version,

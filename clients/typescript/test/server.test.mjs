@@ -78,9 +78,9 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
   test("a repeated event id succeeds with a warning", async (t) => {
     const warn = t.mock.method(console, "warn", () => {});
     const id = randomUUID();
-    for (const expectedWarnings of [0, 1]) {
+    for (const expectedWarnings of [0, 1, 2]) {
       const { versions } = await store.execute(async (tx) => {
-        await tx.read(stream);
+        if (expectedWarnings < 2) await tx.read(stream);
         tx.append(stream, { ...ADDED, id });
       });
       assert.equal(versions[stream], 0n);
@@ -99,7 +99,7 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     assert.deepEqual(await decideOn({ last: 2 }), [1198, 1199]);
     assert.deepEqual(await decideOn({ after: 1198n, last: 5 }), [1199]);
     assert.deepEqual(await decideOn({ after: 1199n }), []);
-    for (const range of [{}, { after: 1196n }, { last: 3 }]) {
+    for (const range of [{}, { after: 1196n }, { after: 1200n }, { last: 3 }]) {
       await assert.rejects(decideOn(range), TrimmedError);
     }
   });
@@ -127,6 +127,17 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
       tx.append(stream, ADDED);
     });
     assert.deepEqual(seen, [[0, 1], [1, 2], []]);
+  });
+
+  test("a further attempt sees an erasure", async () => {
+    await fill(2);
+    const names = await store.decide(async (tx) => {
+      const events = await tx.read(stream);
+      if (events.length === 2) await store.erase(stream).then(() => fill(1));
+      tx.append(stream, ADDED);
+      return events.map((event) => event.name);
+    });
+    assert.deepEqual(names, ["$erased", "$erased", "Added"]);
   });
 
   test("a deadline fires, and reaches a follower", async () => {

@@ -75,7 +75,7 @@ for (const refusal of ["INVALIDARG unexpected 'RELEASE'", "TRYAGAIN RELEASE need
     assert.equal(handler.mock.calls[0].arguments.length, 1);
     assert.deepEqual(settlements(node), [
       "REJECT 0 1  RELEASE",
-      "REJECT 0 1 the worker has not begun the event DELAY 1",
+      "REJECT 0 1 the worker has returned the event DELAY 1",
     ]);
     assert(node.received("EFEED").at(-1).includes("LEAVE"));
   });
@@ -95,6 +95,13 @@ test("a timeout aborts the handler and ends the extensions, but awaits the handl
   assert.match(await settle(fixture, handler, { timeoutMs: 1 }), /^REJECT 0 0 TimeoutError.* ms$/);
   assert.deepEqual(early, []);
   assert.equal(fixture.node.received("EGROUP").length, 1);
+});
+
+test("a synchronous handler can time out", async (t) => {
+  const fixture = await setUp(t, { EFEED: inTurn(pageOf("a")) });
+  let now = 0;
+  t.mock.method(performance, "now", () => now);
+  assert.match(await settle(fixture, () => (now += 20), { timeoutMs: 10 }), /TimeoutError/);
 });
 
 test("a removed member abandons its page", async (t) => {
@@ -117,7 +124,7 @@ test("close lets a running handler use the store, and charges no interruption", 
     signal.throwIfAborted();
   });
   assert.equal(node.received("EAPPEND").length, 1);
-  assert.match(settlements(node)[0], /DELAY 1$/);
+  assert.match(settlements(node)[0], /RELEASE$/);
 });
 
 test("default names are unique, and invalid options are refused", async (t) => {
