@@ -12,6 +12,9 @@ final class Operator {
     /** The time in which an append reaches every running node. */
     private static final long REPLICATION_MILLIS = 100;
 
+    /** Each further failed stream adds only one event to the lag. */
+    private static final int EXACT_LAG_STREAMS = 1_000;
+
     private final Model model;
     private final Cluster cluster;
     private final int maxDeliveries;
@@ -104,6 +107,7 @@ final class Operator {
     long inspectLag() {
         long visibleMillis = System.currentTimeMillis() - REPLICATION_MILLIS;
         RespReply group = call("ESUBS", "GROUPS").elements().getFirst();
+        long maxPerStream = model.streams.size() > EXACT_LAG_STREAMS ? 1 : Long.MAX_VALUE;
         long waiting = 0;
         for (List<TrackedEvent> stream : model.streams.values()) {
             if (stream.stream().noneMatch(event -> event.mayBeParked(maxDeliveries))) {
@@ -111,6 +115,7 @@ final class Operator {
                         stream.stream()
                                 .filter(event ->
                                         !event.isDone && event.appendedMillis < visibleMillis)
+                                .limit(maxPerStream)
                                 .count();
             }
         }
