@@ -1,7 +1,7 @@
 import { checkCount } from "./arguments.js";
 import type { Call } from "./call.js";
 import { type Row, SCAN_FIELDS } from "./events.js";
-import { EMPTY, field, versionOf } from "./protocol.js";
+import { type Command, EMPTY, field, versionOf } from "./protocol.js";
 
 const PAGE_SIZE = 1000;
 
@@ -82,7 +82,27 @@ export async function readVersions(call: Call, streams: readonly string[]): Prom
 }
 
 function scanFirst(call: Call, stream: string, after: bigint, last?: number): Promise<Scan> {
-  return last === undefined ? scanAfter(call, stream, after) : scanLast(call, stream, last);
+  if (last !== undefined) return scanLast(call, stream, last);
+  return after === EMPTY ? scanFromStart(call, stream) : scanAfter(call, stream, after);
+}
+
+/** Omits ESLIFE, because a stream that has version 0 was neither trimmed nor deleted. */
+async function scanFromStart(call: Call, stream: string): Promise<Scan> {
+  const [version, page] = await call.read([
+    ["ESVER", stream],
+    scanCommand(stream, "0", "+", PAGE_SIZE),
+  ]);
+  const rows = field(page, "events") as Row[];
+  const isIntact = rows.at(0)?.[0] === 0;
+  // Any other stream with events needs a further scan, which includes ESLIFE.
+  return {
+    leaderVersion: versionOf(version),
+    replicaVersion: isIntact ? newest(rows) : EMPTY,
+    begins: 0n,
+    oldest: 0n,
+    rows,
+    hasMore: !isIntact || Boolean(field(page, "has_more")),
+  };
 }
 
 function scanAfter(call: Call, stream: string, version: bigint): Promise<Scan> {
@@ -108,7 +128,7 @@ async function scanPage(
   const [version, life, page] = await call.read([
     ["ESVER", stream],
     ["ESLIFE", stream],
-    ["ESCAN", stream, start, end, "COUNT", `${count}`, ...SCAN_FIELDS],
+    scanCommand(stream, start, end, count),
   ]);
   return {
     leaderVersion: versionOf(version),
@@ -118,6 +138,10 @@ async function scanPage(
     rows: field(page, "events") as Row[],
     hasMore: Boolean(field(page, "has_more")),
   };
+}
+
+function scanCommand(stream: string, start: string, end: string, count: number): Command {
+  return ["ESCAN", stream, start, end, "COUNT", `${count}`, ...SCAN_FIELDS];
 }
 
 function isSameEvent([, name, , , id]: Row, other: Row | undefined): boolean {

@@ -67,6 +67,21 @@ test("after a conflict, a decision fetches only new events, and sees none of its
   );
 });
 
+test("only a stream without version 0 needs ESLIFE", async (t) => {
+  const { store, node } = await setUp(t, {
+    ESLIFE: inTurn({ begins: 2, first_version: 2, last_version: 2 }),
+  });
+  const count = () => store.decide(async (tx) => (await tx.read("a")).length);
+  assert.equal(await count(), 0);
+  node.rows = [row(0)];
+  assert.equal(await count(), 1);
+  assert.deepEqual(node.received("ESLIFE"), []);
+
+  node.rows = [row(2)];
+  assert.equal(await count(), 1); // deleted, by the scripted reply
+  await assert.rejects(count(), { code: "TRIMMED" });
+});
+
 test("a read waits until a lagging node has the leader's version", async (t) => {
   const { store, node } = await setUp(t, {
     ESVER: inTurn(1),

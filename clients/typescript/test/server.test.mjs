@@ -5,6 +5,7 @@ import { after, before, beforeEach, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createClient } from "redis";
 import { KeyReusedError, Store, TrimmedError } from "sierradb";
+import { Connection } from "../dist/connection.js";
 
 const urls = process.env.STORE_URL?.split(",");
 const ADDED = { name: "Added" };
@@ -138,6 +139,16 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
       return events.map((event) => event.name);
     });
     assert.deepEqual(names, ["$erased", "$erased", "Added"]);
+  });
+
+  test("the server is recognized as one that needs no empty transaction", async (t) => {
+    await fill(1);
+    const sent = t.mock.method(Connection.prototype, "send");
+    await fill(2);
+    assert.deepEqual(
+      sent.mock.calls[0].arguments[0].map(([name]) => name),
+      ["MULTI", "EAPPEND", "EAPPEND", "EXEC"],
+    );
   });
 
   test("a deadline fires, and reaches a follower", async () => {
