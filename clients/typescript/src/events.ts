@@ -84,6 +84,15 @@ export function decodeEvents<E extends NewEvent>(
   return rows.map((row) => new StoredEvent(row, parser, stream) as Envelope as Event<E>);
 }
 
+/** Parses payloads before their first use, up to the first that is not JSON. */
+export function parseAhead(events: readonly Event[]): void {
+  try {
+    for (const event of events) void event.data;
+  } catch {
+    // The error recurs if the application uses that payload.
+  }
+}
+
 /** A private field would be unreachable through a Proxy. */
 const CACHE = Symbol("cache");
 

@@ -1,7 +1,7 @@
 import { Batch } from "./batch.js";
 import type { Call } from "./call.js";
 import { SierraError, TrimmedError } from "./errors.js";
-import { decodeEvents, type Event, type NewEvent } from "./events.js";
+import { decodeEvents, type Event, type NewEvent, parseAhead } from "./events.js";
 import { type History, type Range, readHistory, readVersions } from "./history.js";
 import type { Parser } from "./json.js";
 
@@ -73,6 +73,12 @@ export class Attempt<E extends NewEvent> implements Transaction<E> {
   private async readEvents(stream: string, options: TransactionReadOptions): Promise<Event<E>[]> {
     this.checkRunning();
     const key = `${options.after} ${options.last} ${stream}`;
+    // Decoding a long stream after the read would leave time for the next conflict.
+    const { parser, histories } = this.context;
+    const knownRows = this.reads.has(key) ? [] : (histories.get(key)?.rows ?? []);
+    const knownEvents = decodeEvents<E>(knownRows, parser, stream);
+    parseAhead(knownEvents);
+
     const history = this.reads.get(key) ?? this.load(key, stream, options);
     this.reads.set(key, history);
     const { rows, isComplete } = await history;
@@ -81,7 +87,8 @@ export class Attempt<E extends NewEvent> implements Transaction<E> {
         `TRIMMED ${stream} lacks events: pass allowTrimmed to decide without them`,
       );
     }
-    return decodeEvents(rows, this.context.parser, stream);
+    const unchanged = knownEvents.filter((_, i) => rows[i] === knownRows[i]);
+    return unchanged.concat(decodeEvents(rows.slice(unchanged.length), parser, stream));
   }
 
   private async load(key: string, stream: string, range: Range): Promise<History> {

@@ -67,6 +67,23 @@ test("after a conflict, a decision fetches only new events, and sees none of its
   );
 });
 
+test("after a conflict, known events are parsed before the read", async (t) => {
+  const parse = t.mock.fn(JSON.parse);
+  const parsedBeforeScan = [];
+  const script = {
+    EXEC: inTurn(LOGIN_PROBE, new Error("EXECABORT WRONGVER changed")),
+    ESCAN: () => void parsedBeforeScan.push(parse.mock.callCount()),
+  };
+  const { store, node } = await setUp(t, script, { parse });
+  node.rows = [row(0), row(1), row(2)];
+  await store.decide(async (tx) => {
+    const [first] = await tx.read("a");
+    tx.append("a", { ...ADDED, data: first.data });
+  });
+  assert.deepEqual(parsedBeforeScan, [0, 4]);
+  assert.equal(parse.mock.callCount(), 4);
+});
+
 test("only a stream without version 0 needs ESLIFE", async (t) => {
   const { store, node } = await setUp(t, {
     ESLIFE: inTurn({ begins: 2, first_version: 2, last_version: 2 }),
