@@ -8,6 +8,7 @@ import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.membership.Protocol;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
@@ -459,10 +460,14 @@ final class LocalGroupCoordinatorTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"false, 1000", "true, 0"})
-    void tokenWithoutTheRevokedPartitions_waitsBrieflyForTheirHandover(
-            boolean isHandedOver, long waitMillis) throws Exception {
-        cluster = new ClusterStatusFixture().status();
+    @CsvSource({"false, false, 1000", "false, true, 0", "true, false, 0"})
+    void tokenWithoutTheRevokedPartitions_waitsBrieflyForTheirHandover_onlyFromAnOlderNode(
+            boolean isUpgraded, boolean isHandedOver, long waitMillis) throws Exception {
+        var nodes = new ClusterStatusFixture();
+        if (isUpgraded) {
+            nodes.protocols = List.of(Protocol.OWN.newest(), Protocol.OWN.newest(), 2);
+        }
+        cluster = nodes.status();
         TestMember creator = new TestMember(ALL);
         join(creator);
         Group.Member remote = new Group.Member(POLLER, "", 1, ClusterStatusFixture.START_MILLIS);
@@ -480,6 +485,38 @@ final class LocalGroupCoordinatorTest {
         admissionOf(stream).awaitHandover(new Successor());
 
         assertThat(Duration.ofNanos(time.nanoTime())).hasMillis(waitMillis);
+    }
+
+    @Test
+    void releaseOnAnotherNode_countsNoFailure_inAGroupWithoutRoom() throws Exception {
+        cluster = new ClusterStatusFixture().status();
+        Successor member = new Successor();
+        join(member);
+        var event = new Unacknowledged.Event(0, 3, "s", 0);
+        member.receipts = List.of(new Receipt(0, 3, 0));
+        member.events = new Unacknowledged(Map.of(0, 4L), event);
+        var release =
+                new RejectedEvent(
+                        new Rejection(0, 3, "", Rejection.RELEASE), event, OptionalLong.empty());
+        Group.Member remote = new Group.Member(POLLER, "", 1, ClusterStatusFixture.START_MILLIS);
+        change(known -> {
+            var applier =
+                    new RejectionApplier(
+                            known,
+                            known.moved(new Receipt(0, 4, 0)),
+                            /* backoffMillis= */ 0,
+                            /* capacity= */ 0,
+                            /* nowMillis= */ 1);
+            return applier.apply(List.of(release), RejectionApplier.Sender.REJOINING)
+                    .withMaxDeliveries(2)
+                    .replaced(member.id, remote, ALL);
+        });
+
+        group.reconcile();
+
+        assertThat(member.isExcluded).isTrue();
+        assertThat(state().partitionsOf(POLLER)).containsEntry(0, 3L);
+        assertThat(state().blamedOf(POLLER)).isEmpty();
     }
 
     @Test

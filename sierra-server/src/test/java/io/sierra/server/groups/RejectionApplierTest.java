@@ -205,6 +205,23 @@ final class RejectionApplierTest {
     }
 
     @Test
+    void retriesOfParkedStreams_doNotHideAnOutage() {
+        group = group.withMaxDeliveries(2);
+        capacity = 1_000;
+        for (long sequence = 0; sequence < 200; sequence++) {
+            reject(sequence, sequence < 100 ? Rejection.PARK : Rejection.BACKOFF);
+        }
+        group =
+                group.resuming(
+                        group.waiting(/* streamId= */ null, _ -> true), FailedStream::retried);
+
+        reject(199);
+
+        assertThat(stream(199).attempts().failures()).isEqualTo(2);
+        assertThat(stream(199).state()).isEqualTo(State.DELAYED);
+    }
+
+    @Test
     void exhaustedStreamOfAnEarlierRelease_isParked() throws IOException {
         byte[] row = "[0, 4, 9, \"EXHAUSTED\", 0, 5, 0, 0, 17, 2]".getBytes(UTF_8);
 

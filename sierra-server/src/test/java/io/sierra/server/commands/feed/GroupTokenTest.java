@@ -6,15 +6,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.commands.feed.GroupToken.Checkpoint;
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.internal.ConsumerGroup;
+import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.FailedStream.Attempts;
+import io.sierra.server.groups.internal.FailedStream.State;
 import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.groups.internal.PartitionFailures;
 import io.sierra.server.groups.internal.PartitionState;
+import io.sierra.server.groups.internal.StreamProgress;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 final class GroupTokenTest {
+    private static final long NOW_MILLIS = 1_000;
+
     private final GroupToken token =
             new GroupToken(
                     /* scope= */ -1,
@@ -46,5 +54,39 @@ final class GroupTokenTest {
         assertThat(token.positionsIn(new ConsumerGroup(all, 3, List.of(), shares)))
                 .isEqualTo(Map.of(0, 5L));
         assertThat(token.positionsIn(new ConsumerGroup(all, 4, List.of(), shares))).isEmpty();
+    }
+
+    /** A search through all streams would first reach the decoy, which has the same ticket. */
+    @ParameterizedTest
+    @EnumSource(names = {"DELAYED", "RETRYING", "RESUMING", "RELEASED"})
+    void progress_isSoughtAmongTheDueStreamsFirst(State state) {
+        FailedStream due = stream("s", state, /* dueMillis= */ 0);
+        FailedStream decoy = stream("\0s", State.DELAYED, NOW_MILLIS + 1);
+        assertThat(FailedStream.ticketOf(decoy.id(), decoy.epoch()))
+                .isEqualTo(FailedStream.ticketOf(due.id(), due.epoch()));
+
+        assertProgressIsFound(due, FailedStreams.NONE.with(decoy).with(due));
+    }
+
+    @Test
+    void progress_ofAStreamThatIsNotDue_isStillFound() {
+        FailedStream delayed = stream("s", State.DELAYED, NOW_MILLIS + 1);
+
+        assertProgressIsFound(delayed, FailedStreams.NONE.with(delayed));
+    }
+
+    /** Uses the epoch in which leading NUL characters do not change a ticket. */
+    private static FailedStream stream(String id, State state, long dueMillis) {
+        return new FailedStream(id, 0, 0, /* epoch= */ -1, state, dueMillis, Attempts.NONE);
+    }
+
+    private void assertProgressIsFound(FailedStream stream, FailedStreams failed) {
+        StreamProgress progress = StreamProgress.of(0, stream, 1, 1);
+        var cursors = List.of(GroupToken.StreamCursor.of(progress));
+        var ack = new GroupToken(0, token.member(), 0, 0, 0, List.of(), cursors, token.pace());
+        var partitions = List.of(new PartitionState(1, null).with(failed));
+        var group = new ConsumerGroup(new Filter(List.of(), ""), 0, List.of(), partitions);
+
+        assertThat(ack.progressIn(group, NOW_MILLIS)).containsExactly(progress);
     }
 }
