@@ -4,6 +4,7 @@ import dataclasses
 import inspect
 import json
 import math
+import re
 from collections.abc import Callable, Iterator
 from datetime import date, time
 from decimal import Decimal
@@ -13,6 +14,9 @@ from typing import Any, Protocol, TypeAlias, runtime_checkable
 from uuid import UUID
 
 Json: TypeAlias = Any  # as in the json module, only the application knows the shape
+
+# Two keys collide only if one is a number, a bool or None. The second of the two follows a comma.
+_CONVERTED_KEY = re.compile(r',"(?:[-0-9][-+.e0-9]*|true|false|null)":')
 
 
 @runtime_checkable
@@ -26,7 +30,10 @@ def serialize(value: object) -> bytes:
         return b""
     if isinstance(value, (bytes, bytearray)):
         return bytes(value)
-    return _encoder.encode(value).encode()
+    text = _encoder.encode(value)
+    if _CONVERTED_KEY.search(text):
+        _key_checker.raw_decode(text)
+    return text.encode()
 
 
 def parse(content: bytes) -> Json:
@@ -42,6 +49,14 @@ def parse(content: bytes) -> Json:
     except ValueError:
         pass
     return json.loads(content)
+
+
+def _require_distinct_keys(pairs: list[tuple[str, object]]) -> None:
+    seen = set()
+    for key, _ in pairs:
+        if key in seen:
+            raise ValueError(f'two keys of a dictionary would both be stored as "{key}": use distinct strings as keys')
+        seen.add(key)
 
 
 def _convert(value: object) -> object:
@@ -91,3 +106,4 @@ def _leaves(value: object) -> Iterator[object]:
 
 _encoder = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_convert)
 _decoder = json.JSONDecoder()
+_key_checker = json.JSONDecoder(object_pairs_hook=_require_distinct_keys)

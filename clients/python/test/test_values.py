@@ -52,6 +52,19 @@ def test_values_without_a_json_form_are_refused(value):
         serialize(value)
 
 
+@pytest.mark.parametrize(
+    ("key", "text"), [(1, "1"), (-2.5, "-2.5"), (1e30, "1e+30"), (True, "true"), (False, "false"), (None, "null")]
+)
+def test_keys_that_collide_in_json_are_refused(key, text):
+    for value in ({key: "a", text: "b"}, [{"客户": {text: "a", "other": 0, key: "b"}}]):
+        with pytest.raises(ValueError, match="two keys"):
+            serialize(value)
+
+
+def test_distinct_keys_become_strings():
+    assert serialize({1: {1: 0}, "2": 0, None: 0}) == b'{"1":{"1":0},"2":0,"null":0}'
+
+
 def test_pydantic_models():
     pydantic = pytest.importorskip("pydantic")
 
