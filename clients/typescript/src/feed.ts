@@ -54,7 +54,7 @@ export function filterArguments(options: FeedOptions): Command {
 
 /** Polls on a connection of its own, because a poll blocks its connection. */
 export class Poller<E extends NewEvent> {
-  private readonly channel: Channel;
+  readonly channel: Channel;
 
   constructor(
     endpoints: Endpoints,

@@ -232,7 +232,7 @@ export class Store<E extends NewEvent = NewEvent> {
     options: WorkOptions = {},
   ): Promise<void> {
     this.checkOpen();
-    const worker = new Worker(this.channel, this.newPoller(), String(group), handler, options);
+    const worker = new Worker(this.newPoller(), String(group), handler, options);
     const stop = new LinkedController(this.closing.signal, options.signal);
     const running = worker.run(stop.signal);
     this.runningWorkers.add(running);

@@ -1,7 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { checkCount, checkTimeout } from "./arguments.js";
 import { Call } from "./call.js";
-import type { Channel } from "./channel.js";
 import type { Connection } from "./connection.js";
 import { Dispatcher, type DispatchOptions, type Handler } from "./dispatcher.js";
 import { RetryTimeoutError } from "./errors.js";
@@ -25,9 +24,7 @@ export class Worker<E extends NewEvent> {
   private readonly member: Member;
   private settlement?: Settlement;
 
-  /** `channel` carries the extensions, which do not block. */
   constructor(
-    private readonly channel: Channel,
     private readonly poller: Poller<E>,
     group: string,
     private readonly handler: Handler<E>,
@@ -71,7 +68,8 @@ export class Worker<E extends NewEvent> {
       if (dispatcher.isOverdue) {
         extension?.end();
       } else if (!extension) {
-        extension = new Call(this.channel, EXTENSION_MS);
+        // The idle connection of the polls is open, whereas a new login could take too long.
+        extension = new Call(this.poller.channel, EXTENSION_MS);
         await this.extend(extension, dispatcher);
         extension = undefined;
       }
