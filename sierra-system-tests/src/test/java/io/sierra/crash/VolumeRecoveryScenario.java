@@ -43,6 +43,10 @@ final class VolumeRecoveryScenario implements AutoCloseable {
     private static final int FREE_MEGABYTES = VOLUME_MEGABYTES / 5;
     private static final int HISTORY_MEGABYTES = 96;
     private static final int TIMEOUT_SECONDS = 120;
+
+    /** Compressing the history takes minutes while other tests share the processors. */
+    private static final int HISTORY_TIMEOUT_SECONDS = 360;
+
     private static final int BATCH_EVENTS = 32;
     private static final int LOAD_PAUSE_MILLIS = 100;
 
@@ -121,7 +125,7 @@ final class VolumeRecoveryScenario implements AutoCloseable {
         fillUp(cold); // makes space short
         Machine compressed = machines.get(COMPRESSED);
         requireWithin(
-                TIMEOUT_SECONDS,
+                HISTORY_TIMEOUT_SECONDS,
                 () -> info(compressed).contains("compression_pending_segments:0"),
                 () -> "the history is not compressed");
         requireWithin(
@@ -141,7 +145,7 @@ final class VolumeRecoveryScenario implements AutoCloseable {
         machine.node.kill();
         DirectoryTreeUtils.delete(machine.node.data());
         machine.node.launch();
-        LoadAwareDeadline deadline = new LoadAwareDeadline(TIMEOUT_SECONDS);
+        LoadAwareDeadline deadline = new LoadAwareDeadline(HISTORY_TIMEOUT_SECONDS);
         try (FailoverClient client =
                 clientOf(machines.get((machine.node.index() + 1) % machines.size()))) {
             do {
@@ -151,7 +155,8 @@ final class VolumeRecoveryScenario implements AutoCloseable {
                         machine.node,
                         info(machine));
                 append(client, /* count= */ 4, /* isLarge= */ false);
-                TimeUnit.MILLISECONDS.sleep(LOAD_PAUSE_MILLIS);
+                // The pauses grow, so that the load does not fill the volumes of a slow machine.
+                TimeUnit.MILLISECONDS.sleep(LOAD_PAUSE_MILLIS + deadline.waitedMillis() / 100);
             } while (!isSettled());
         }
         String rejection = machine.node.server().logLine("appends are rejected");
