@@ -304,6 +304,19 @@ final class RandomSubscriber implements AutoCloseable {
     /** Waits for the remaining events and checks all subscriptions. Appends must have finished. */
     void finish() throws IOException {
         long deadline = System.nanoTime() + TIMEOUT_NANOS;
+        // A start at LATEST may miss some events, but once the first arrives, the rest must follow.
+        do {
+            receiveRest(deadline);
+        } while (!live.values().stream().allMatch(SubscriptionVerifier::isComplete));
+        for (SubscriptionVerifier subscription : live.values()) {
+            subscription.check(true);
+        }
+        for (SubscriptionVerifier subscription : ended) {
+            subscription.check(false);
+        }
+    }
+
+    private void receiveRest(long deadline) throws IOException {
         for (SubscriptionVerifier subscription : live.values()) {
             while (!subscription.isComplete()) {
                 assertThat(System.nanoTime())
@@ -316,12 +329,6 @@ final class RandomSubscriber implements AutoCloseable {
         // Give any unexpected extra events time to arrive.
         for (int i = 0; i < 10; i++) {
             call("PING", "+PONG\r\n");
-        }
-        for (SubscriptionVerifier subscription : live.values()) {
-            subscription.check(true);
-        }
-        for (SubscriptionVerifier subscription : ended) {
-            subscription.check(false);
         }
     }
 
