@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.sierra.storage.io.internal.FileOwnership;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -91,6 +92,7 @@ final class DirectoryLock {
             if (isLocked || isHeldByRunningProcess(before, directory)) {
                 throw new IOException(directory + " is in use by process " + pidIn(before));
             }
+            FileOwnership.assign(directory.resolve(NAME));
             write(file, directory);
             return new DirectoryLock(directory, jvmLock, file);
         } catch (IOException | RuntimeException | Error e) {

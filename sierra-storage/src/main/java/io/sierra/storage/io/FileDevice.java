@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.io.internal.FileOwnership;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.AsynchronousFileChannel;
@@ -103,7 +104,9 @@ public final class FileDevice implements Device {
 
     @Override
     public DeviceFile create(String path) throws IOException {
-        return openChannel(path, CREATE_NEW, READ, WRITE);
+        DeviceFile file = openChannel(path, CREATE_NEW, READ, WRITE);
+        FileOwnership.assign(resolve(path));
+        return file;
     }
 
     @Override
@@ -205,7 +208,7 @@ public final class FileDevice implements Device {
         for (String part : DevicePath.parts(DevicePath.check(path))) {
             Path parent = current;
             current = parent.resolve(part);
-            Files.createDirectories(current);
+            FileOwnership.createDirectories(current);
             // Sync even if the directory existed, because its creator may have crashed first.
             force(parent);
         }
@@ -259,7 +262,7 @@ public final class FileDevice implements Device {
 
     @Override
     public void createLink(String path, String target) throws IOException {
-        Files.createSymbolicLink(resolve(path), Path.of(target));
+        FileOwnership.assign(Files.createSymbolicLink(resolve(path), Path.of(target)));
     }
 
     /** Opens another directory without resolving symbolic links, which may be redirected. */
@@ -357,7 +360,7 @@ public final class FileDevice implements Device {
         if (Files.isDirectory(directory)) return;
         Path parent = directory.getParent();
         if (parent != null) createWithParents(parent);
-        Files.createDirectories(directory);
+        FileOwnership.createDirectories(directory);
         if (parent != null) force(parent);
     }
 

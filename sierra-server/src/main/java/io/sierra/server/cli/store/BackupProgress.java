@@ -4,6 +4,7 @@ import io.sierra.server.cli.tool.Progress;
 import io.sierra.server.text.internal.ControlCharacters;
 import io.sierra.storage.backup.BackupListener;
 import io.sierra.storage.backup.BackupManifest;
+import io.sierra.storage.io.internal.FileOwnership;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
@@ -48,6 +49,7 @@ final class BackupProgress implements BackupListener, AutoCloseable {
                         file =
                                 new PrintWriter(
                                         Files.newBufferedWriter(path), /* autoFlush= */ true);
+                        FileOwnership.assign(path);
                         first.forEach(file::println);
                     }
                     file.println(ControlCharacters.escape(line));

@@ -7,6 +7,7 @@ import io.sierra.server.config.SettingsException;
 import io.sierra.server.config.SettingsLoader;
 import io.sierra.server.config.internal.ServerConfig;
 import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.io.internal.FileOwnership;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -48,13 +49,14 @@ public abstract class StoreCommand extends ToolCommand {
         return serverConfig().settings().directory();
     }
 
-    /** Loads the settings, and prints any warnings about them. */
+    /** Loads the settings, prints any warnings about them, and selects the owner of new files. */
     final ServerConfig serverConfig() throws SettingsException {
         ServerConfig loaded =
                 SettingsLoader.loadConfig(
                         host, configFile, directory == null ? Map.of() : Map.of("dir", directory));
         loaded.warnings().forEach(warning -> err().println("sierradb: " + warning));
         err().flush();
+        FileOwnership.useDataDirectory(loaded.settings().directory());
         return loaded;
     }
 

@@ -1,6 +1,7 @@
 package io.sierra.storage.backup.internal;
 
 import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.internal.FileOwnership;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -44,7 +45,8 @@ public final class DirectoryObjectStore implements ObjectStore {
         Path temporary = temporarySibling(path);
         boolean isCreated = true;
         try {
-            sync(Files.write(temporary, contents));
+            FileOwnership.assign(Files.write(temporary, contents));
+            sync(temporary);
             Files.createLink(path, temporary); // Unlike a rename, fails if the name exists.
         } catch (FileAlreadyExistsException e) {
             isCreated = false;
@@ -60,7 +62,8 @@ public final class DirectoryObjectStore implements ObjectStore {
         Path path = root.resolve(key);
         Path temporary = temporarySibling(path);
         try {
-            sync(Files.copy(file, temporary));
+            FileOwnership.assign(Files.copy(file, temporary));
+            sync(temporary);
             Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
         } finally {
             Files.deleteIfExists(temporary);
@@ -133,7 +136,7 @@ public final class DirectoryObjectStore implements ObjectStore {
     private static void createDirectory(Path directory) throws IOException {
         if (Files.isDirectory(directory)) return;
         createDirectory(parent(directory));
-        Files.createDirectories(directory);
+        FileOwnership.createDirectories(directory);
         sync(parent(directory));
     }
 

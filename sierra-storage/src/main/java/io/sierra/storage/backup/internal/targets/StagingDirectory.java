@@ -2,6 +2,7 @@ package io.sierra.storage.backup.internal.targets;
 
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.io.internal.FileOwnership;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -17,7 +18,8 @@ record StagingDirectory(Path path, Device device) implements Closeable {
     private static final String MARKER = "locked";
 
     static StagingDirectory createIn(Path parent) throws IOException {
-        Path path = Files.createTempDirectory(Files.createDirectories(parent), PREFIX);
+        FileOwnership.createDirectories(parent);
+        Path path = Files.createTempDirectory(parent, PREFIX);
         try (DirectoryStream<Path> siblings = Files.newDirectoryStream(parent, PREFIX + "*")) {
             for (Path sibling : siblings) {
                 removeIfAbandoned(sibling, path);
