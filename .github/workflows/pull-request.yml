@@ -26,7 +26,7 @@ jobs:
         with: {distribution: temurin, java-version: 25}
       - uses: actions/setup-node@v5
         with: {node-version: 22}
-      - uses: mamba-org/setup-micromamba@v3
+      - uses: mamba-org/setup-micromamba@v3.1.0 # the release lookup of 3.2.0 fails intermittently
         with: {init-shell: none}
       - name: Run .ci/run as root, which some tests need
         run: sudo --preserve-env --set-home env -u XDG_CONFIG_HOME "PATH=$PATH" .ci/run

@@ -20,7 +20,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: 25, cache: maven}
-      - uses: mamba-org/setup-micromamba@v3
+      - uses: mamba-org/setup-micromamba@v3.1.0 # the release lookup of 3.2.0 fails intermittently
         with: {init-shell: none}
       - name: Run bin/soak as root, which the disk and network faults need
         run: sudo --preserve-env --set-home env -u XDG_CONFIG_HOME "PATH=$PATH" bin/soak --for 5h --fail-on-skip
