@@ -11,10 +11,27 @@ list_pods() {
   kubectl "$@" get pods --selector "app.kubernetes.io/name=$name" --output jsonpath='{range .items[*]}{.metadata.name} {.metadata.labels.controller-revision-hash} {.status.conditions[?(@.type=="Ready")].status}{.metadata.deletionTimestamp}{"\n"}{end}'
 }
 
-# Unlike a deletion, an eviction fails if it would violate the disruption budget.
+# Unlike a deletion, an eviction fails if it would violate the disruption budget. Waiting resolves that refusal and a
+# concurrent change of the pod. Any other error ends the script.
 evict_pod() {
-  printf '{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "%s"}}' "$pod" \
-    | kubectl "$@" create --raw "/api/v1/namespaces/$namespace/pods/$pod/eviction" --filename - >/dev/null
+  error=$(printf '{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "%s"}}' "$pod" \
+    | kubectl "$@" create --raw "/api/v1/namespaces/$namespace/pods/$pod/eviction" --filename - 2>&1) && return
+  echo "$error" >&2
+  case $error in
+    *"(TooManyRequests)"* | *"(Conflict)"* | *"\"$pod\" not found"*) ;;
+    *)
+      echo "cannot evict $pod: check that you may create pods/eviction, and that only one disruption budget selects the pod" >&2
+      exit 1
+      ;;
+  esac
+}
+
+# With the strategy OnDelete, older versions of Kubernetes never record that an update is complete.
+complete_rollout() {
+  [ "$current" = "$revision" ] \
+    || kubectl "$@" patch statefulset "$name" --subresource status --type merge \
+      --patch "{\"status\": {\"currentRevision\": \"$revision\", \"currentReplicas\": $replicas}}" >/dev/null \
+    || echo "warning: rollout alerts may keep firing; repeat the script with permission to patch statefulsets/status" >&2
 }
 
 report() {
@@ -25,8 +42,8 @@ report() {
 namespace=$(kubectl "$@" get poddisruptionbudget "$name" --output jsonpath='{.metadata.namespace}')
 while :; do
   state=$(kubectl "$@" get statefulset "$name" \
-    --output jsonpath='{.spec.replicas} {.metadata.generation} {.status.observedGeneration} {.status.updateRevision}')
-  read -r replicas generation observed revision <<EOF
+    --output jsonpath='{.spec.replicas} {.metadata.generation} {.status.observedGeneration} {.status.updateRevision} {.status.currentRevision}')
+  read -r replicas generation observed revision current <<EOF
 $state
 EOF
   pods=$(list_pods "$@")
@@ -40,10 +57,11 @@ EOF
     report "waiting for Kubernetes to process the change"
   elif [ -n "$pod" ]; then
     report "replacing $pod"
-    evict_pod "$@" || true
+    evict_pod "$@"
   elif [ "$ready" != "$replicas" ] || [ "$total" != "$replicas" ]; then
     report "waiting for $replicas pods: $total exist, $ready are ready"
   elif [ -z "$outdated" ]; then
+    complete_rollout "$@"
     report "all pods are up to date"
     exit
   else
@@ -51,7 +69,7 @@ EOF
     # A pod is ready before its node has caught up.
     kubectl "$@" exec "$pod" -- sierradb cluster status --wait
     report "replacing $pod"
-    evict_pod "$@" || true
+    evict_pod "$@"
   fi
   sleep 2
 done
