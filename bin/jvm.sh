@@ -31,3 +31,29 @@ replaced_collector() {
     esac
   done
 }
+
+# Keeps the C library from translating its errors. The JVM exposes no error codes, so the server recognizes a full
+# disk and a lack of file descriptors by their English messages. LANGUAGE takes precedence over LC_ALL.
+use_english_system_errors() {
+  LANGUAGE=C
+  export LANGUAGE
+}
+
+# Prints the user's flags for logging to standard output and error. The JVM reads these two variables before
+# jvm.options, which resets both outputs, so the flags must be repeated. Logging to a file is not affected.
+console_log_flags() {
+  for flag in ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}; do
+    case $flag in
+      *[\"\']*) flag=$(printf %s "$flag" | tr -d "\"'") ;;
+    esac
+    case $flag in
+      -Xlog:disable) echo -Xlog:all=off:stdout -Xlog:all=off:stderr ;;
+      -Xlog:*:*)
+        case ${flag#-Xlog:*:}: in
+          :* | stdout:* | stderr:*) echo "$flag" ;;
+        esac
+        ;;
+      -Xlog | -Xlog:* | -verbose | -verbose:*) echo "$flag" ;;
+    esac
+  done
+}

@@ -157,6 +157,29 @@ final class LauncherScriptTest {
     }
 
     @Test
+    void systemErrors_areNotTranslated() throws Exception {
+        build();
+        executable(java.resolve("bin/java"), "#!/bin/sh\necho \"$LANGUAGE\"\n");
+        ProcessBuilder builder = launcher();
+        builder.environment().put("LANGUAGE", "de");
+
+        assertThat(start(builder).out).isEqualTo("C\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"})
+    void consoleLogFlags_areRepeatedAfterTheDefaults(String variable) throws Exception {
+        build();
+        String flags = "-Xlog:gc* -verbose:class -Xlog:safepoint:stderr -Xlog:os::time";
+        ProcessBuilder builder = launcher();
+        builder.environment().put(variable, flags + " -Xlog:gc:file=gc.log::filecount=2");
+
+        assertThat(start(builder).out)
+                .containsSubsequence("jvm.options", flags)
+                .doesNotContain("gc.log");
+    }
+
+    @Test
     void cUtf8LocaleMissing_usesAnotherUtf8Locale() throws Exception {
         build();
         executable(java.resolve("bin/java"), "#!/bin/sh\necho \"$LC_ALL\"\n");
