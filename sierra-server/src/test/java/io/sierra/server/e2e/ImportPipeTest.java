@@ -118,4 +118,25 @@ final class ImportPipeTest {
             assertThat(call("ESVER", "old")).startsWith(":2");
         }
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", ",\"stream_version\":1"})
+    void pipe_waitsOnlyFromATrimmedStream_andASignalReportsTheWaitingLines(String version)
+            throws Exception {
+        String line = "{\"stream\":\"%s\",\"name\":\"E\"" + version + "}\n";
+        call("EAPPEND", "old", "E");
+        call("ETRIM", "old", "ALL");
+        try (ServerProcess tool = startImport()) {
+            tool.send(line.formatted("new") + line.formatted("old") + line.formatted("later"));
+            tool.awaitLine("line 2: stream old was trimmed");
+            awaitVersion("new", 0);
+
+            assertThat(tool.terminate()).isEqualTo(143);
+            assertThat(String.join("\n", tool.lines()))
+                    .contains(
+                            "line 2: this line and all later lines were not stored",
+                            "1 new,",
+                            "a signal has stopped the import");
+        }
+    }
 }

@@ -53,6 +53,26 @@ final class ImportAfterTrimTest {
     }
 
     @Test
+    void pipeWithExpiredEvents_isStoredUpToTheTrimmedStream() throws IOException {
+        String line = "{\"stream\":\"%s\",\"name\":\"E\",\"payload\":1,\"timestamp\":%d}\n";
+        Path file =
+                Files.writeString(
+                        directory.resolve("lines"),
+                        line.formatted("before", START_MILLIS)
+                                + line.formatted("s", START_MILLIS)
+                                + line.formatted("after", START_MILLIS));
+        target.append("s", "expired", START_MILLIS + 1);
+        trimTarget(0);
+
+        assertRejected(importFrom(file, /* isPipe= */ true), "only the first lines were imported");
+        assertThat(target.payloads("before")).containsExactly("1");
+        assertThat(target.payloads("after")).isEmpty();
+
+        CommandLineResult run = succeeds(importFrom(file, /* isPipe= */ true, "--append-older"));
+        assertThat(run.out()).contains("2 new, 1 already there");
+    }
+
+    @Test
     void missingEarlierLine_isAppended_ifStreamWasNeverTrimmed() throws IOException {
         target.append("other", "x", START_MILLIS);
         target.call("ETRIM", "other", "ALL");

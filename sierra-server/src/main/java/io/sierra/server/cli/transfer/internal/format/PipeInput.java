@@ -1,6 +1,5 @@
 package io.sierra.server.cli.transfer.internal.format;
 
-import io.sierra.server.cli.tool.CommandFailedException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -14,14 +13,14 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a pipe on a separate thread, so that the importing thread can store its lines when the pipe
- * pauses, and when a signal ends the process.
+ * Reads a pipe on a separate thread, so that a signal can end a blocked read. Delays the exit while
+ * the import stores the lines that it has read.
  */
 public final class PipeInput extends InputStream {
     private static final int CHUNK_BYTES = 1 << 16;
 
     /** How long received bytes wait for more bytes. */
-    private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /** How long an unavailable server can delay the exit after a signal. */
     private static final int EXIT_TIMEOUT_SECONDS = 20;
@@ -38,16 +37,10 @@ public final class PipeInput extends InputStream {
     private boolean hasEnded;
     private boolean isPaused = true;
     private long lingerEndNanos = System.nanoTime();
-    private Runnable onPause = () -> {};
 
     public PipeInput(InputStream source) {
         this.source = source;
         Runtime.getRuntime().addShutdownHook(exitHook);
-    }
-
-    /** Sets the task that a read runs before a long wait. The task may itself read the pipe. */
-    public void onPause(Runnable task) {
-        onPause = task;
     }
 
     @Override
@@ -78,12 +71,11 @@ public final class PipeInput extends InputStream {
     private boolean awaitBytes() throws IOException {
         if (available() == 0 && !hasEnded) {
             isPaused = true;
-            onPause.run();
         }
         while (!chunk.hasRemaining() && !hasEnded) {
             poll(LINGER_NANOS);
             if (isStopping() && !chunk.hasRemaining()) {
-                throw new CommandFailedException("a signal has stopped the import");
+                throw new ImportStoppedException();
             }
         }
         return chunk.hasRemaining();
@@ -119,18 +111,26 @@ public final class PipeInput extends InputStream {
         return exitHook.getState() != Thread.State.NEW;
     }
 
+    /** Reports the signal on this thread, because the process waits for no other thread. */
     private void delayExit() {
-
         try {
             var _ = released.await(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
+        System.err.println(
+                "sierradb: a signal has stopped the import; any waiting, incomplete or unread lines"
+                        + " were not stored. To store them, repeat the import with the same input");
     }
 
-    /** Closes the pipe, and lets a signal end the process at once. */
-    public void release() throws IOException {
+    /** Lets a signal end the process immediately. The signal is still reported. */
+    public void allowExit() {
         released.countDown();
+    }
+
+    /** Closes the pipe, and stops handling signals. */
+    public void release() throws IOException {
+        allowExit();
         reader.shutdown();
         try {
             Runtime.getRuntime().removeShutdownHook(exitHook);

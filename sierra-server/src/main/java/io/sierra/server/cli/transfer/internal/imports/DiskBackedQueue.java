@@ -38,6 +38,7 @@ final class DiskBackedQueue implements AutoCloseable {
         out.writeInt(event.partitionId());
         out.writeLong(event.partitionSequence());
         writeOptional(event.afterEventId());
+        out.writeBoolean(item.hasDerivedId());
         size++;
     }
 
@@ -87,7 +88,10 @@ final class DiskBackedQueue implements AutoCloseable {
                         /* streamVersion= */ in.readLong(),
                         /* partitionId= */ in.readInt(),
                         /* partitionSequence= */ in.readLong(),
-                        /* afterEventId= */ readUuid(in)));
+                        /* afterEventId= */ readUuid(in)),
+                /* isAdjusted= */ false,
+                /* fraction= */ 0,
+                /* hasDerivedId= */ in.readBoolean());
     }
 
     private static @Nullable UUID readUuid(DataInputStream in) throws IOException {

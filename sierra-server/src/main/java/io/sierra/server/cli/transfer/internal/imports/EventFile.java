@@ -14,6 +14,8 @@ import io.sierra.server.cli.transfer.internal.format.ImportFormat;
 import io.sierra.server.cli.transfer.internal.format.JsonArrayReader;
 import io.sierra.server.cli.transfer.internal.format.LineReader;
 import io.sierra.server.cli.transfer.internal.format.LineSyntax;
+import io.sierra.server.cli.transfer.internal.format.PipeReader;
+import io.sierra.server.cli.transfer.internal.format.ReadResult;
 import io.sierra.server.cli.transfer.internal.format.RecordReader;
 import io.sierra.server.cli.transfer.internal.format.StrictGzipInputStream;
 import io.sierra.server.cli.transfer.internal.format.UnsupportedImportFormat;
@@ -67,6 +69,7 @@ public final class EventFile implements AutoCloseable {
     private boolean hasEvents;
     private final long lengthBytes;
     private @Nullable IOException failure;
+    private @Nullable PipeReader pipe;
 
     /**
      * A record that was read ahead. Without a line, it marks an error or the end of the file.
@@ -281,6 +284,48 @@ public final class EventFile implements AutoCloseable {
         return lines instanceof CsvReader;
     }
 
+    /** Makes {@link #next} report pauses. No other method may then read records. */
+    void detectPauses() {
+        pipe = new PipeReader(lines);
+    }
+
+    /** Waits until no other thread reads the input; see {@link PipeReader#awaitIdle}. */
+    void awaitIdle() throws IOException {
+        try {
+            Objects.requireNonNull(pipe).awaitIdle();
+        } catch (IOException e) {
+            throw recordFailure(e);
+        }
+    }
+
+    /** Reads the next record, to which {@link #location} then refers. */
+    ReadResult next() throws IOException {
+        if (pipe != null) {
+            return nextOf(pipe);
+        }
+        try {
+            ChunkedBuffer line = readLine();
+            return line == null ? new ReadResult.End() : new ReadResult.Line(number, line);
+        } catch (BadLineException e) {
+            return new ReadResult.BadLine(number, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private ReadResult nextOf(PipeReader reader) throws IOException {
+        try {
+            ReadResult result = reader.next();
+            number =
+                    switch (result) {
+                        case ReadResult.Line line -> line.number();
+                        case ReadResult.BadLine bad -> bad.number();
+                        case ReadResult.Pause _, ReadResult.End _ -> number;
+                    };
+            return result;
+        } catch (IOException e) {
+            throw recordFailure(e);
+        }
+    }
+
     /** Like {@link LineReader#next}, but an I/O error names the file and the line number. */
     @Nullable ChunkedBuffer readLine() throws IOException, BadLineException {
         Parsed current = ahead.poll();
@@ -305,9 +350,13 @@ public final class EventFile implements AutoCloseable {
         try {
             return lines.next();
         } catch (IOException e) {
-            failure = unreadable(recordName + " " + (lines.completeLines() + 1), e);
-            throw failure;
+            throw recordFailure(e);
         }
+    }
+
+    private IOException recordFailure(IOException cause) {
+        failure = unreadable(recordName + " " + (lines.completeLines() + 1), cause);
+        return failure;
     }
 
     /** Throws the error that ended the reading before the end of the file, if there was one. */
@@ -339,6 +388,9 @@ public final class EventFile implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
+        if (pipe != null) {
+            pipe.close();
+        }
         text.close();
     }
 

@@ -5,6 +5,7 @@ import io.sierra.protocol.id.KeyRule;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.tool.Progress;
 import io.sierra.server.cli.transfer.RemoteCommand;
+import io.sierra.server.cli.transfer.internal.format.ImportStoppedException;
 import io.sierra.server.cli.transfer.internal.format.LineSyntax;
 import io.sierra.server.cli.transfer.internal.remote.ReconnectingClient;
 import java.io.IOException;
@@ -104,6 +105,8 @@ public @Command(
             }
             out().flush();
             return log.problems() == 0 ? 0 : 1;
+        } catch (ImportStoppedException _) {
+            return 1; // the signal determines the exit code of the process
         } catch (RespValue.RefusedException e) {
             throw new CommandFailedException("the server returned an error: " + e.getMessage(), e);
         }

@@ -63,12 +63,12 @@ public final class ImportInput implements AutoCloseable {
             return;
         }
         InputStream in = pipe();
-        onPause(() -> {});
+
         try {
             copy = copy == null ? new TempFile() : copy;
             isRecording = false;
             in.transferTo(copy.output());
-            Objects.requireNonNull(source).release();
+            allowExit();
         } catch (IOException e) {
             throw TempFile.failure(e);
         }
@@ -89,11 +89,9 @@ public final class ImportInput implements AutoCloseable {
         }
     }
 
-    /** Sets the task that runs, within a read, when a pipe pauses. */
-    void onPause(Runnable task) {
-        if (source != null) {
-            source.onPause(task);
-        }
+    /** Lets a signal end the process immediately, because a long backlog may follow. */
+    void allowExit() {
+        Objects.requireNonNull(source).allowExit();
     }
 
     boolean isRecording() {

@@ -7,19 +7,18 @@ import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.transfer.internal.format.BadLineException;
 import io.sierra.server.cli.transfer.internal.format.ChunkedBuffer;
 import io.sierra.server.cli.transfer.internal.format.EventLine;
+import io.sierra.server.cli.transfer.internal.format.ReadResult;
 import io.sierra.server.cli.transfer.internal.remote.ReconnectingClient;
 import io.sierra.server.cli.transfer.internal.remote.RetryBackoff;
 import io.sierra.server.cli.transfer.internal.remote.StreamBounds;
 import io.sierra.server.text.internal.ControlCharacters;
 import io.sierra.storage.internal.HeapPlan;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -59,6 +58,12 @@ public final class Importer implements AutoCloseable {
     private final ImportLineSelector selector;
     private final Map<Integer, Long> ends = new HashMap<>();
     private final PositionMapping positions = new PositionMapping();
+
+    private final TrimmedStreamDetector trimmedStreams;
+    private @Nullable WaitingLines waiting;
+
+    /** The first line that waits for the end of a pipe, or null if no line waits. */
+    private EventFile.@Nullable Location firstWaiting;
 
     /** Checks the versions of a pipe, which is not validated. */
     private @Nullable LineConflicts pipeVersions;
@@ -119,6 +124,7 @@ public final class Importer implements AutoCloseable {
         this.guard = new StreamEndGuard(options, prescan);
         this.reimports = new ReimportDetector(input.modifiedMillis());
         this.snapshots = new SnapshotImporter(prescan, reimports, options);
+        this.trimmedStreams = new TrimmedStreamDetector(link);
         this.selector = newSelector(log::warn);
     }
 
@@ -133,13 +139,19 @@ public final class Importer implements AutoCloseable {
 
     /**
      * Validates the input before anything is stored. Returns false if it has bad lines, and throws
-     * if the import needs an option from the user. A pipe is read in advance only if the store, the
-     * options or its first event require it.
+     * if the import needs an option from the user. A pipe is read in advance only if the options or
+     * its first event require it.
      */
     boolean check() throws IOException {
-        boolean canExpire = StreamBounds.canExpire(link);
         boolean isEmpty = StoreVersionCheck.isEmpty(link);
-        if (canExpire || options.renumbers() || options.erases() || input.needsWholeFile()) {
+        boolean needsAllLines = options.renumbers() || options.erases();
+        if (!input.isRepeatable() && (needsAllLines || input.needsWholeFile())) {
+            log.warn(
+                    "the import waits for the end of the input, because "
+                            + (needsAllLines
+                                    ? "--renumber and --erase need all lines"
+                                    : "the first event lacks a mapped field or has a date like"
+                                            + " 31/01/2024"));
             input.makeRepeatable();
         }
         if (!input.isRepeatable()) {
@@ -150,27 +162,30 @@ public final class Importer implements AutoCloseable {
             }
             return true;
         }
-        return validate(canExpire, isEmpty);
+        return validate(isEmpty);
     }
 
     /**
      * Validates a pipe as a whole, because only all lines show how they relate to stored events.
      */
-    private void validatePipe() throws IOException {
-        log.warn(
-                "the input has streams that are already in the store, so the import waits for the"
-                        + " end of the input to compare them; --ignore-versions stores the lines as"
-                        + " they arrive");
+    private void validatePipe(EventFile file) throws IOException {
+        file.awaitIdle();
         input.makeRepeatable();
         pipeVersions = null;
-        if (!validate(/* canExpire= */ false, /* isEmpty= */ false)) {
-            log.warn(
-                    added == 0
-                            ? "nothing was imported"
-                            : "only lines of new streams were imported");
-            isRejected = true;
-            throw new ImportAbortedException();
+        if (!validate(/* isEmpty= */ false)) {
+            throw rejectPipe();
         }
+        firstWaiting = null;
+    }
+
+    private ImportAbortedException rejectPipe() {
+        log.warn(outcomeOfRejection());
+        isRejected = true;
+        return new ImportAbortedException();
+    }
+
+    private String outcomeOfRejection() {
+        return added == 0 ? "nothing was imported" : "only the first lines were imported";
     }
 
     /** Returns true if a pipe failed its validation after the import had begun. */
@@ -178,7 +193,8 @@ public final class Importer implements AutoCloseable {
         return isRejected;
     }
 
-    private boolean validate(boolean canExpire, boolean isEmpty) throws IOException {
+    private boolean validate(boolean isEmpty) throws IOException {
+        boolean canExpire = StreamBounds.canExpire(link);
         boolean isStrict = !options.skipsBad() && input.modifiedMillis() != null;
         PartitionKeyMapper keys = new PartitionKeyMapper(keyRule);
         ImportValidator validator =
@@ -212,9 +228,9 @@ public final class Importer implements AutoCloseable {
             lines.checkpoints().requireCaughtUp(link);
         }
         if (!options.appendsOlder()) {
-            reimports.requireNewer();
+            reimports.requireNewer(outcomeOfRejection());
         }
-        snapshots.expectMismatches(dryRun.mismatchedSnapshots());
+        snapshots.expectMismatches(dryRun.mismatchedSnapshots(), outcomeOfRejection());
         return true;
     }
 
@@ -270,12 +286,15 @@ public final class Importer implements AutoCloseable {
                             file.readAhead(
                                     batchLines,
                                     batchBytes < READ_AHEAD_BYTES ? READ_AHEAD_BYTES : 0);
+        } else {
+            file.detectPauses();
         }
         try {
             while (sendNextBatch(file)) {
                 log.update(summary().total(), file);
             }
             if (failed == 0 || options.skipsBad()) {
+                sendWaitingLines();
                 List<ImportBatch.Item> released;
                 while ((released = snapshots.release(link)) != null) {
                     send(released);
@@ -288,6 +307,9 @@ public final class Importer implements AutoCloseable {
         } catch (ImportAbortedException _) {
             // The summary counts the line as failed.
         } finally {
+            if (firstWaiting != null) {
+                log.warn(firstWaiting + ": this line and all later lines were not stored");
+            }
             selector.report();
             deadlines.report(log::warn);
             streamOrder.report(log);
@@ -336,59 +358,131 @@ public final class Importer implements AutoCloseable {
 
     private boolean sendNextBatch(EventFile file) throws IOException {
         List<ImportBatch.Item> items = new ArrayList<>();
-        input.onPause(() -> {
-            try {
-                flush(items);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e); // not an error of the input
-            }
-        });
         try {
             return fill(items, file);
-        } catch (UncheckedIOException e) {
-            throw Objects.requireNonNull(e.getCause());
         } finally {
-            flush(items);
+            flush(items, file);
         }
     }
 
-    private void flush(List<ImportBatch.Item> unsent) throws IOException {
+    private void flush(List<ImportBatch.Item> unsent, EventFile file) throws IOException {
         List<ImportBatch.Item> items = List.copyOf(unsent);
         unsent.clear();
-        send(items);
+        if (waiting != null) {
+            waiting.add(items);
+        } else if (input.isRepeatable()) {
+            sendOrDefer(items);
+        } else {
+            sendFromPipe(items, file);
+        }
+    }
+
+    /** Sends lines up to the first line that has to wait for the end of the pipe. */
+    private void sendFromPipe(List<ImportBatch.Item> items, EventFile file) throws IOException {
+        List<ImportBatch.Item> ready = items.subList(0, trimmedStreams.countUntrimmed(items));
+        if (input.isRecording() && guard.followsOtherEvents(ready, link)) {
+            announceWait(
+                    items.getFirst(),
+                    "the input has streams that are already in the store",
+                    "compare them; --ignore-versions stores the lines as they arrive");
+            validatePipe(file);
+            sendOrDefer(items);
+            return;
+        }
+        sendOrDefer(ready);
+        List<ImportBatch.Item> rest = items.subList(ready.size(), items.size());
+        if (rest.isEmpty()) {
+            return;
+        }
+        String stream = ControlCharacters.escape(rest.getFirst().event().stream());
+        announceWait(
+                rest.getFirst(),
+                "stream " + stream + " was trimmed (or the user may not run ESLIFE)",
+                "skip the lines that were imported before");
+        if (input.isRecording()) {
+            validatePipe(file);
+            sendOrDefer(rest);
+        } else {
+            waiting = new WaitingLines(link, options, reimports, log);
+            waiting.add(rest);
+        }
+    }
+
+    private void announceWait(ImportBatch.Item first, String cause, String purpose) {
+        firstWaiting = first.location();
+        log.warn(
+                "%s: %s, so the import waits for the end of the input to %s"
+                        .formatted(firstWaiting, cause, purpose));
+    }
+
+    private void sendWaitingLines() throws IOException {
+        if (waiting == null) {
+            return;
+        }
+        if (log.problems() > 0) {
+            failed += log.problems();
+            log.warn(StoreVersionCheck.REMEDY);
+            throw rejectPipe();
+        }
+        if (!options.appendsOlder()) {
+            reimports.requireNewer(outcomeOfRejection());
+        }
+        firstWaiting = null;
+        input.allowExit();
+        List<ImportBatch.Item> items;
+        while (!(items = waiting.takeBatch()).isEmpty()) {
+            sendOrDefer(items);
+        }
+    }
+
+    private void sendOrDefer(List<ImportBatch.Item> items) throws IOException {
+        List<ImportBatch.Item> ready = new ArrayList<>(items.size());
+        for (ImportBatch.Item item : items) {
+            if (!snapshots.defer(item)) {
+                ready.add(item);
+            }
+        }
+        send(ready);
     }
 
     /** Reads the lines of the next batch; returns false if this batch is the last. */
     private boolean fill(List<ImportBatch.Item> items, EventFile file) throws IOException {
         batchBytes = 0;
-        while (items.size() < batchLines && batchBytes < BATCH_BYTES) {
-            try {
-                ChunkedBuffer line = file.readLine();
-                if (line == null) {
-                    return false;
-                }
-                batchBytes += line.lengthBytes();
-                ImportBatch.Item item = selector.itemOf(line, file);
-                if (item != null && !deadlines.defer(item)) {
-                    checkVersion(item, items);
-                    if (isErasureTarget(item.event())) {
-                        selector.erasureImporter().onRead(item.event());
-                    }
-                    if (!snapshots.defer(item)) {
-                        items.add(item);
-                    }
-                }
-            } catch (BadLineException e) {
-                if (!reportBad(file.location(), String.valueOf(e.getMessage()))) {
-                    return false;
+        boolean continues = true;
+        while (continues && items.size() < batchLines && batchBytes < BATCH_BYTES) {
+            switch (file.next()) {
+                case ReadResult.Line line -> continues = addLine(line.text(), items, file);
+                case ReadResult.BadLine bad -> continues = reportBad(file.location(), bad.reason());
+                case ReadResult.End _ -> continues = false;
+                case ReadResult.Pause _ -> {
+                    return true;
                 }
             }
         }
-        return true;
+        return continues;
+    }
+
+    /** Adds a line to a batch; returns false if the line is bad and may not be skipped. */
+    private boolean addLine(ChunkedBuffer line, List<ImportBatch.Item> items, EventFile file)
+            throws IOException {
+        batchBytes += line.lengthBytes();
+        try {
+            ImportBatch.Item item = selector.itemOf(line, file);
+            if (item != null && !deadlines.defer(item)) {
+                checkVersion(item, items, file);
+                if (isErasureTarget(item.event())) {
+                    selector.erasureImporter().onRead(item.event());
+                }
+                items.add(item);
+            }
+            return true;
+        } catch (BadLineException e) {
+            return reportBad(file.location(), String.valueOf(e.getMessage()));
+        }
     }
 
     /** Ends the import of a pipe at a version that goes back, unless its event is stored. */
-    private void checkVersion(ImportBatch.Item item, List<ImportBatch.Item> unsent)
+    private void checkVersion(ImportBatch.Item item, List<ImportBatch.Item> unsent, EventFile file)
             throws IOException {
         EventLine line = item.event();
         if (pipeVersions == null || !options.checksVersionOf(line)) {
@@ -402,7 +496,7 @@ public final class Importer implements AutoCloseable {
             pipeVersions = new LineConflicts(options, keyRule, 0, 1);
         }
         if (!pipeVersions.advances(line)) {
-            flush(unsent);
+            flush(unsent, file);
             if (!input.isRepeatable() && !ExistingEventIdProbe.isStored(line, link)) {
                 failed++;
                 throw new CommandFailedException(
@@ -416,9 +510,7 @@ public final class Importer implements AutoCloseable {
     }
 
     private void send(List<ImportBatch.Item> items) throws IOException {
-        if (input.isRecording() && guard.followsOtherEvents(items, link)) {
-            validatePipe();
-        } else if (needsPipeWarning && guard.followsOtherEvents(items, link)) {
+        if (needsPipeWarning && guard.followsOtherEvents(items, link)) {
             needsPipeWarning = false;
             log.warn(
                     "the versions in the pipe are not compared with the store, because its first"
@@ -522,7 +614,8 @@ public final class Importer implements AutoCloseable {
     @Override
     public void close() throws IOException {
         try (deadlines;
-                positions) {
+                positions;
+                WaitingLines _ = waiting) {
             snapshots.close();
         }
     }

@@ -112,11 +112,11 @@ final class ReimportDetector {
     }
 
     /** Throws if a stream's lines could be ones that were already imported and have expired. */
-    void requireNewer() {
+    void requireNewer(String outcome) {
         if (!tooOld.isEmpty()) {
             throw new CommandFailedException(
-                    "nothing was imported: these streams have lost events to a trim or a retention policy, and their lines are not newer than the lost events or the oldest remaining one:%s%nThe lines may have been imported before and expired. Appending them again can make a policy delete newer events. If they are new, use --append-older"
-                            .formatted(StreamRef.list(tooOld)));
+                    "%s: these streams have lost events to a trim or a retention policy, and their lines are not newer than the lost events or the oldest remaining one:%s%nThe lines may have been imported before and expired. Appending them again can make a policy delete newer events. If they are new, use --append-older"
+                            .formatted(outcome, StreamRef.list(tooOld)));
         }
     }
 

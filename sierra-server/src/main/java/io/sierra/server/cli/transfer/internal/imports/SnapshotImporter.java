@@ -62,10 +62,10 @@ final class SnapshotImporter implements AutoCloseable {
     }
 
     /** Records the dry run's mismatched streams; throws if any exist without --renumber. */
-    void expectMismatches(Set<StreamRef> streams) {
+    void expectMismatches(Set<StreamRef> streams, String outcome) {
         if (!renumbers && !streams.isEmpty()) {
             throw new CommandFailedException(
-                    "nothing was imported: " + MISMATCH.formatted(StreamRef.list(streams)));
+                    outcome + ": " + MISMATCH.formatted(StreamRef.list(streams)));
         }
         expectedMismatches.addAll(streams);
     }
