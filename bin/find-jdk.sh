@@ -29,7 +29,7 @@ jdk_on_path() {
       *) java=$(dirname "$java")/$target ;;
     esac
   done
-  (CDPATH='' cd "$(dirname "$java")/.." 2>/dev/null && pwd -P)
+  (CDPATH='' cd -P "$(dirname "$java")/.." 2>/dev/null && pwd -P)
 }
 
 # Sets cached_jdk to the path of the JDK that bin/install-jdk installs; empty if the user has no cache directory.

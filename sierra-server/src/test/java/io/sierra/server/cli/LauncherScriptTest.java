@@ -293,6 +293,14 @@ final class LauncherScriptTest {
     }
 
     @Test
+    void calledThroughASymlinkToItsDirectory_findsItsFiles() throws Exception {
+        build();
+        Path bin = Files.createSymbolicLink(root.resolve("bin"), project.resolve("bin"));
+
+        assertThat(run(bin.resolve("sierradb")).out).contains("-cp " + jar.toRealPath());
+    }
+
+    @Test
     void jarIsMissing_buildsFirst() throws Exception {
         Run run = run(project.resolve("bin/sierradb"));
 
