@@ -649,11 +649,13 @@ public final class EventStore implements AutoCloseable {
      * @param beforeVersion the first version to keep
      * @return number of removed events
      * @throws IOException if the tombstone could not be stored
-     * @throws IllegalArgumentException if the stream is reserved for the server
+     * @throws IllegalArgumentException if the stream is reserved for the server, or if the version
+     *     is beyond the stream's end and is a Unix time over a minute before the last event
      */
     public long trim(StreamId streamId, long beforeVersion) throws IOException {
         StreamTrimOperation trim = trimOf(streamId);
         int partitionId = partitioning.partitionOf(trim.key());
+        trim.rejectTimestamp(beforeVersion, reader, reader.watermark(partitionId));
         return appendTombstone(
                 () ->
                         trim.before(

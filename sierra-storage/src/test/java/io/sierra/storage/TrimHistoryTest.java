@@ -168,6 +168,16 @@ final class TrimHistoryTest {
     }
 
     @Test
+    void trim_rejectsATimeBeforeTheLastEvent() throws IOException {
+        appendAll(1_800_000_000_000L);
+
+        assertThatThrownBy(() -> disk.store.trim(STREAM, 1_700_000_000L))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("looks like a timestamp");
+        assertThat(disk.store.trim(STREAM, 1_800_000_000L)).isEqualTo(1);
+    }
+
+    @Test
     void xaddTimestamp_doesNotDecrease_afterAnEmptiedStreamIsCompacted() throws IOException {
         long future = 1_900_000_000_000L;
         appendAll(future);

@@ -5,6 +5,7 @@ import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.TrimVersionCheck;
 import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.ArrayList;
@@ -14,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -385,6 +387,7 @@ class MemoryStore {
             return earlier;
         }
         MemoryLog log = log(stream, key);
+        rejectTimestamp(beforeVersion, log.events());
         boolean hasCheckpoints = hasCheckpoints(log.events());
         if (hasCheckpoints && isAll) {
             throw new CommandException(
@@ -419,6 +422,19 @@ class MemoryStore {
         MemoryEvent tombstone = storeTombstone(key, id, MemoryTombstone.TRIM_NAME, payload);
         log.onTrim(tombstone.version(), latestMillis);
         return note(new MemoryTombstone(stream, end - events.size(), end - 1, tombstone));
+    }
+
+    private static void rejectTimestamp(long version, List<MemoryEvent> events)
+            throws CommandException {
+        if (events.isEmpty()) {
+            return;
+        }
+        MemoryEvent last = events.getLast();
+        Optional<String> problem =
+                TrimVersionCheck.problemOf(version, last.version(), last.timestampMillis());
+        if (problem.isPresent()) {
+            throw new CommandException("INVALIDARG " + problem.get());
+        }
     }
 
     boolean canExpire() {

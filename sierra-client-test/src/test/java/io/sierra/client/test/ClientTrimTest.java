@@ -117,6 +117,16 @@ class ClientTrimTest {
     }
 
     @Test
+    void trimBefore_rejectsATimestamp_butNotOtherVersionsBeyondTheEnd() {
+        append(2);
+        long yesterday = newestMillis() - Duration.ofDays(1).toMillis();
+
+        assertThatThrownBy(() -> client.trimBefore(STREAM, yesterday))
+                .hasMessageContaining("looks like a timestamp");
+        assertThat(client.trimBefore(STREAM, Long.MAX_VALUE).events()).isEqualTo(2);
+    }
+
+    @Test
     void trim_reportsRemovedRange_andReadsSkipIt() {
         Appended first = append(2);
         append(4);

@@ -76,7 +76,8 @@ class TrimTest extends AbstractServerTest<RealServer> {
         try {
             call("EAPPEND mistyped Named");
             call("ETRIM mistyped BEFORE 1");
-            call("EAPPEND mistyped Named");
+            call("EAPPEND mistyped Named TIMESTAMP 1798002956759");
+            assertThat(line("ETRIM mistyped BEFORE 1767225600")).startsWith("-INVALIDARG");
             assertThat(line("ETRIM mistyped BEFORE 1798002956759")).contains(" events :1 ");
             call("ETRIM mistyped BEFORE 1798002956759");
         } finally {
@@ -89,6 +90,20 @@ class TrimTest extends AbstractServerTest<RealServer> {
                 .asString()
                 .startsWith("[WARN] ETRIM mistyped BEFORE 1798002956759 removes all events")
                 .endsWith("not a timestamp, and the last version is 1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1767225600", "1767225600000"})
+    void trimBefore_aTimeBeforeTheLastEvent_removesNothing(long time) throws IOException {
+        call("EAPPEND 客户-1 Named größe TIMESTAMP 1767225660001");
+
+        assertThat(line("ETRIM 客户-1 BEFORE " + time))
+                .startsWith(
+                        "-INVALIDARG " + time + " looks like a timestamp (2026-01-01T00:00:00Z)")
+                .endsWith("or 6 to remove all events");
+        assertThat(versions("客户-1")).hasSize(6);
+        assertThat(line("ETRIM 客户-1 BEFORE 6")).contains(" events :6 ");
+        assertThat(line("ETRIM 客户-1 BEFORE " + time)).endsWith(" events :0");
     }
 
     @Test

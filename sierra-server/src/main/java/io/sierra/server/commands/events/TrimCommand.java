@@ -50,9 +50,16 @@ public final class TrimCommand implements ServerCommand {
         return order.request(client, maker, order::write);
     }
 
-    /** Returns the bound for BEFORE. Warns if it is past the end, which suggests a timestamp. */
+    /**
+     * Returns the bound for BEFORE. Rejects a timestamp, and warns of other values past the end.
+     */
     private static Trim.End before(long version) {
         return (reader, order, watermark) -> {
+            try {
+                order.trim().rejectTimestamp(version, reader, watermark);
+            } catch (IllegalArgumentException e) {
+                throw Words.invalidArgument(String.valueOf(e.getMessage()));
+            }
             long next = reader.streamVersion(order.streamId(), order.key(), watermark) + 1;
             if (version > next
                     && reader.firstVersion(order.streamId(), order.key(), watermark) >= 0) {

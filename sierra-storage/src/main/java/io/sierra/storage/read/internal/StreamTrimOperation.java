@@ -6,6 +6,7 @@ import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.TrimVersionCheck;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
@@ -13,8 +14,11 @@ import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +57,38 @@ public record StreamTrimOperation(StreamId streamId, PartitionKey key, @Nullable
     public boolean holdsDeadlines(EventReader reader, long watermark) throws IOException {
         return DeadlineStreamContents.of(reader, streamId, key, watermark)
                 == DeadlineStreamContents.RECORDS;
+    }
+
+    /**
+     * Checks a version that a user passed for {@link #before}.
+     *
+     * @throws IllegalArgumentException if {@link TrimVersionCheck} takes the version for a
+     *     timestamp
+     */
+    public void rejectTimestamp(long version, EventReader reader, long watermark)
+            throws IOException {
+        if (!TrimVersionCheck.mayBeTimestamp(version)) {
+            return;
+        }
+        List<String> problems = new ArrayList<>();
+        var _ =
+                reader.scanStream(
+                        streamId,
+                        key,
+                        new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ true),
+                        /* count= */ 1,
+                        watermark,
+                        last -> {
+                            TrimVersionCheck.problemOf(
+                                            version,
+                                            last.streamVersion(),
+                                            TimeUnit.NANOSECONDS.toMillis(last.timestampNanos()))
+                                    .ifPresent(problems::add);
+                            return false;
+                        });
+        if (!problems.isEmpty()) {
+            throw new IllegalArgumentException(problems.getFirst());
+        }
     }
 
     /** Creates the tombstone for the events before a version; null if there are none. */
