@@ -440,7 +440,8 @@ final class ContinuousBackupTest {
             if (isDeleted) {
                 bucket.delete(key);
             } else {
-                Objects.requireNonNull(bucket.contents.get(key))[69] ^= 1;
+                byte[] contents = Objects.requireNonNull(bucket.contents.get(key));
+                contents[Math.min(69, contents.length - 1)] ^= 1;
             }
         }
 

@@ -31,6 +31,9 @@ public final class FaultyObjectStore implements ObjectStore {
     boolean overwrites;
     long writes;
 
+    /** The highest offset that reads have requested, by key. */
+    final Map<String, Long> readEnds = new HashMap<>();
+
     public FaultyObjectStore(InstantSource clock) {
         this.clock = clock;
     }
@@ -71,6 +74,7 @@ public final class FaultyObjectStore implements ObjectStore {
         if (bytes == null) {
             throw new NoSuchFileException(key);
         }
+        readEnds.merge(key, offset + maxLength, Math::max);
         return Arrays.copyOfRange(
                 bytes, (int) offset, (int) Math.min(bytes.length, offset + maxLength));
     }

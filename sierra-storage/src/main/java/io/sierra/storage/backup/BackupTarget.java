@@ -59,6 +59,7 @@ import org.jspecify.annotations.Nullable;
  * segments/00000/0000000007-4c1f….evts              a segment of bucket 0, shared by backups
  * segments/00000/0000000003-77d0…-packed.evts       a packed segment, as in the store
  * segments/00000/0000000008-90ab…-damaged-5e….evts  a corrupt segment
+ * segments/filters/e3b0….streams                    see {@link SegmentStreamFilter}
  * manifests/2026-11-21T17-13-01.042Z.partial        marks the backup of a part of a cluster
  * manifests/2026-11-21T17-13-01.042Z.lagging        the partitions that end early in a backup
  * manifests/2026-11-21T17-13-01.042Z.erasures       see {@link LaggingErasureFile}
@@ -552,12 +553,12 @@ public final class BackupTarget implements AutoCloseable {
         for (BackupManifest backup : contents.readable()) {
             backup.segments().stream()
                     .filter(copy -> ids.contains(backup.id()) && !copy.file().isEmpty())
-                    .forEach(copy -> files.add(copy.file()));
+                    .forEach(copy -> files.addAll(filesOf(copy)));
         }
         for (BackupManifest backup : contents.readable()) {
             backup.segments().stream()
                     .filter(_ -> !ids.contains(backup.id()))
-                    .forEach(copy -> files.remove(copy.file()));
+                    .forEach(copy -> filesOf(copy).forEach(files::remove));
         }
         if (!contents.problems().isEmpty()) {
             throw new IOException("no backups were removed: " + contents.problems().getFirst());
@@ -634,10 +635,14 @@ public final class BackupTarget implements AutoCloseable {
         return 0;
     }
 
+    private static List<String> filesOf(SegmentCopy copy) {
+        return List.of(copy.file(), SegmentStreamFilter.pathOf(copy));
+    }
+
     private void removeUnneeded(List<BackupManifest> manifests) throws IOException {
         Set<String> needed = new HashSet<>();
         for (BackupManifest manifest : manifests) {
-            manifest.segments().stream().map(SegmentCopy::file).forEach(needed::add);
+            manifest.segments().forEach(copy -> needed.addAll(filesOf(copy)));
         }
         for (String name : device.list(MANIFESTS)) {
             if (name.endsWith(AtomicFile.TEMPORARY_SUFFIX)) {

@@ -13,6 +13,7 @@ import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.check.LogEnd;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.GoneRuns;
 import io.sierra.storage.erase.OrderFields;
 import io.sierra.storage.erase.SegmentEraser;
@@ -21,6 +22,7 @@ import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileWindow;
+import io.sierra.storage.io.PackedFile;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.DamagedRange;
@@ -432,11 +434,17 @@ final class BucketBackupWriter implements AutoCloseable {
                 continue; // the server applies the tombstones after a repair
             }
             long[] starts = firstSequencesOf(copy);
-            if (coveredRanges.stream()
-                    .allMatch(range -> range.lastSequence() < starts[range.partitionId()])) {
+            List<Erasure> overlapping =
+                    coveredRanges.stream()
+                            .filter(range -> range.lastSequence() >= starts[range.partitionId()])
+                            .toList();
+            if (overlapping.isEmpty()) {
                 continue;
             }
             coveredRanges.removeIf(range -> range.firstSequence() >= starts[range.partitionId()]);
+            if (!mayHoldStreamsOf(overlapping, copy)) {
+                continue;
+            }
             SegmentId id = segment(copy.segmentNumber());
             SegmentEraser eraser =
                     new SegmentEraser(id, tombstones::erase, /* isDead= */ _ -> false);
@@ -464,6 +472,17 @@ final class BucketBackupWriter implements AutoCloseable {
         }
         tombstones = new Erasures();
         coveredRanges.clear();
+    }
+
+    /** Consults the copy's filter. A restore has no filters, and no filter can exclude a prefix. */
+    private boolean mayHoldStreamsOf(List<Erasure> ranges, SegmentCopy copy) throws IOException {
+        if (target.isRestore()
+                || ranges.stream().anyMatch(range -> range.expiry() instanceof Expiry.Prefix)) {
+            return true;
+        }
+        SegmentStreamFilter filter =
+                SegmentStreamFilter.loadOrRebuild(target, copy, segment(copy.segmentNumber()));
+        return ranges.stream().map(Erasure::streamId).anyMatch(filter::mayContain);
     }
 
     /** Reads the checkpoint at the start of a segment; the result is indexed by partition. */
@@ -550,10 +569,20 @@ final class BucketBackupWriter implements AutoCloseable {
             sha256 = Sha256.of(written);
             copiedBytes += written.size();
         }
+        SegmentCopy copy =
+                new SegmentCopy(
+                        bucketId,
+                        id.segmentNumber(),
+                        name,
+                        lengthBytes,
+                        sha256,
+                        /* damages= */ List.of());
+        // A device recognizes a packed file only by its final name.
+        DeviceFile unpacked = PackedFile.of(device.openForReading(temporaryPath()));
+        SegmentStreamFilter.build(id, unpacked, lengthBytes).save(device, copy);
         device.rename(temporaryPath(), name);
         copiedFiles++;
-        return new SegmentCopy(
-                bucketId, id.segmentNumber(), name, lengthBytes, sha256, /* damages= */ List.of());
+        return copy;
     }
 
     private String temporaryPath() throws IOException {
