@@ -70,11 +70,10 @@ final class RuntimeInfo {
         out.field("heap_committed", heap.getCommitted());
         out.field("heap_max", heap.getMax());
         for (Share share : Share.values()) {
-            String kind = share.kind().name().toLowerCase(Locale.ROOT);
-            out.field(
-                    "heap_share_" + share.name().toLowerCase(Locale.ROOT),
-                    "kind=" + kind + ",limit=" + share.bytes());
+            out.field("heap_share_" + share.name().toLowerCase(Locale.ROOT), describe(share));
         }
+        // The name of this share up to release 0.6.0.
+        out.field("heap_share_copies_per_feed_page", describe(Share.EVENTS_PER_FEED_PAGE));
         out.field("direct_used", direct);
         for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
             String name = collector.getName().toLowerCase(Locale.ROOT).replace(' ', '_');
@@ -82,6 +81,10 @@ final class RuntimeInfo {
             out.field("gc_" + name + "_millis", collector.getCollectionTime());
         }
         out.field("gc_longest_pause_millis", GcPauseMonitor.ofThisProcess().longestMillis());
+    }
+
+    private static String describe(Share share) {
+        return "kind=" + share.kind().name().toLowerCase(Locale.ROOT) + ",limit=" + share.bytes();
     }
 
     void cpu(InfoWriter out) {

@@ -50,6 +50,15 @@ final class ExampleConfigTest {
     }
 
     @Test
+    void releasedSettings_remain() throws Exception {
+        assertThat(Files.readAllLines(Path.of("src/test/resources/released-settings.txt")))
+                .filteredOn(line -> !line.startsWith("#"))
+                .map(line -> line.substring(line.lastIndexOf(' ') + 1))
+                .isNotEmpty()
+                .isSubsetOf(ConfigOptions.ALL.keySet());
+    }
+
+    @Test
     void downgradeTable_listsEachSettingUnderTheReleaseThatAddedIt() throws Exception {
         List<String> released =
                 Files.readAllLines(Path.of("src/test/resources/released-settings.txt"));
