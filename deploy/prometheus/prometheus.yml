@@ -10,3 +10,4 @@ scrape_configs:
   - job_name: sierradb
     static_configs:
       - targets: ["127.0.0.1:19090", "127.0.0.1:19091", "127.0.0.1:19092"]
+        labels: {cluster: production} # a different name for each cluster or single server

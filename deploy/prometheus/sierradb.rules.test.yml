@@ -151,9 +151,92 @@ tests:
               summary: "The recovery point of the continuous backup is 2h 0m 0s old"
               description: "Newer events are not backed up. Check the output of `sierradb backup --follow`."
 
-  - name: there has never been a backup
+  - name: neither another kind, another cluster nor a lost disk hides a stopped backup
     interval: 1m
     input_series:
+      - {series: 'sierradb_backup_timestamp_seconds{job="sierradb", cluster="x", instance="a", kind="continuous"}', values: "0+60x50"}
+      - {series: 'sierradb_backup_timestamp_seconds{job="sierradb", cluster="x", instance="a", kind="dir"}', values: "-93000x10 stale"}
+      - {series: 'sierradb_last_backup_timestamp_seconds{job="sierradb", cluster="x", instance="a"}', values: "0+60x50"}
+      - {series: 'sierradb_backup_timestamp_seconds{job="sierradb", cluster="y", instance="a", kind="continuous"}', values: "1x10 stale"}
+      - {series: 'sierradb_backup_timestamp_seconds{job="sierradb", cluster="y", instance="a", kind="dir"}', values: "0+60x50"}
+      - {series: 'sierradb_last_backup_timestamp_seconds{job="sierradb", cluster="y", instance="a"}', values: "0+60x50"}
+      - {series: 'sierradb_backup_retired_timestamp_seconds{job="sierradb", cluster="x", instance="a", kind="dir"}', values: "_x40 2400x10"}
+    promql_expr_test:
+      - expr: count by (cluster, kind) (ALERTS{alertstate="firing", alertname="SierraDBBackupOld"})
+        eval_time: 20m
+        exp_samples: []
+      - expr: count by (cluster, kind) (ALERTS{alertstate="firing", alertname="SierraDBBackupOld"})
+        eval_time: 35m
+        exp_samples:
+          - {labels: '{cluster="x", kind="dir"}', value: 1}
+      - expr: count by (cluster, kind) (ALERTS{alertstate="firing", alertname="SierraDBRecoveryPointOld"})
+        eval_time: 35m
+        exp_samples:
+          - {labels: '{cluster="y", kind="continuous"}', value: 1}
+      - expr: count by (cluster, kind) (ALERTS{alertstate="firing", alertname="SierraDBBackupOld"})
+        eval_time: 45m
+        exp_samples: []
+
+  - name: a backup is retired on another node, resumes, and stops again
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_backup_timestamp_seconds{job="sierradb", cluster="x", instance="a", kind="continuous"}', values: "1x29 1800x20"}
+      - {series: 'sierradb_last_backup_timestamp_seconds{job="sierradb", cluster="x", instance="a"}', values: "1x29 1800x20"}
+      - {series: 'sierradb_backup_retired_timestamp_seconds{job="sierradb", cluster="x", instance="b", kind="continuous"}', values: "_x10 600x2 stale"}
+    promql_expr_test:
+      - expr: count by (cluster, kind) (ALERTS{alertstate="firing", alertname="SierraDBRecoveryPointOld"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{cluster="x", kind="continuous"}', value: 1}
+      - expr: count by (cluster, kind) (ALERTS{alertstate="firing", alertname="SierraDBRecoveryPointOld"})
+        eval_time: 25m
+        exp_samples: []
+      - expr: count by (cluster, kind) (ALERTS{alertstate="firing", alertname="SierraDBRecoveryPointOld"})
+        eval_time: 34m
+        exp_samples: []
+      - expr: count by (cluster, kind) (ALERTS{alertstate="firing", alertname="SierraDBRecoveryPointOld"})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{cluster="x", kind="continuous"}', value: 1}
+
+  - name: a continuous backup has a long interval
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_backup_timestamp_seconds{job="sierradb", cluster="x", instance="a", kind="continuous"}', values: "1x30"}
+      - {series: 'sierradb_backup_interval_seconds{job="sierradb", cluster="x", instance="a"}', values: "1200x30"}
+    promql_expr_test:
+      - expr: count by (cluster, kind) (ALERTS{alertstate="firing", alertname="SierraDBRecoveryPointOld"})
+        eval_time: 24m
+        exp_samples: []
+      - expr: count by (cluster, kind) (ALERTS{alertstate="firing", alertname="SierraDBRecoveryPointOld"})
+        eval_time: 27m
+        exp_samples:
+          - {labels: '{cluster="x", kind="continuous"}', value: 1}
+
+  - name: two single servers share their labels, unlike the nodes of one cluster
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_build_info{job="sierradb", cluster="x", instance="a"}', values: "1x20"}
+      - {series: 'sierradb_build_info{job="sierradb", cluster="x", instance="b"}', values: "1x20"}
+      - {series: 'sierradb_build_info{job="sierradb", cluster="y", instance="a"}', values: "1x20"}
+      - {series: 'sierradb_build_info{job="sierradb", cluster="y", instance="b"}', values: "1x20"}
+      - {series: 'sierradb_cluster_node_up{job="sierradb", cluster="y", instance="a", node="0"}', values: "1x20"}
+      - {series: 'sierradb_cluster_node_up{job="sierradb", cluster="y", instance="a", node="1"}', values: "1x20"}
+    promql_expr_test:
+      - expr: count by (cluster, kind) (ALERTS{alertstate="firing", alertname="SierraDBClustersShareLabels"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{cluster="x"}', value: 1}
+
+  - name: a restored store has never been backed up
+    interval: 1m
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertstate="firing", alertname="SierraDBRecoveryPointOld"})
+        eval_time: 28h
+        exp_samples:
+          - {labels: '{job="sierradb"}', value: 1}
+    input_series:
+      - {series: 'sierradb_backup_timestamp_seconds{job="sierradb", instance="lost", kind="continuous"}', values: "1 stale"}
       - {series: 'sierradb_last_backup_timestamp_seconds{job="sierradb", instance="a"}', values: "0x1700"}
     alert_rule_test:
       - {eval_time: 25h, alertname: SierraDBNoBackup}
@@ -392,6 +475,8 @@ tests:
       - {series: 'up{job="shop", instance="a"}', values: "1x39 0x40"}
       - {series: 'sierradb_disk_free_bytes{job="shop", instance="a"}', values: "1x39 stale"}
       - {series: 'sierradb_build_info{job="shop", instance="b"}', values: "1x80"}
+      - {series: 'sierradb_cluster_node_up{job="shop", instance="b", node="0"}', values: "1x80"}
+      - {series: 'sierradb_cluster_node_up{job="shop", instance="b", node="1"}', values: "1x80"}
       - {series: 'up{job="shop", instance="other"}', values: "1x39 0x40"}
     promql_expr_test:
       - eval_time: 39m

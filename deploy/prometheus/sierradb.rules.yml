@@ -1,4 +1,5 @@
 # Prometheus alerting rules for SierraDB. See docs/operate/monitoring.md.
+# The target labels job, namespace and cluster together identify a cluster. The last two are optional.
 # Test them with `promtool test rules sierradb.rules.test.yml`.
 groups:
   - name: sierradb
@@ -6,8 +7,8 @@ groups:
       # Deleted pods are not targets, so they have no "up" series.
       - alert: SierraDBVanished
         expr: >-
-          group by (job, namespace) (last_over_time(sierradb_build_info[7d]))
-          unless group by (job, namespace) (sierradb_build_info)
+          group by (job, namespace, cluster) (last_over_time(sierradb_build_info[7d]))
+          unless group by (job, namespace, cluster) (sierradb_build_info)
           or on () absent(sierradb_build_info)
         for: 2m
         labels: {severity: critical}
@@ -18,7 +19,7 @@ groups:
       # A node is recognized by its earlier metrics. The two usual job names also cover nodes that never started.
       - alert: SierraDBDown
         expr: >-
-          up == 0 and on (job, instance) last_over_time(sierradb_build_info[7d])
+          up == 0 and on (job, namespace, cluster, instance) last_over_time(sierradb_build_info[7d])
           or up{job=~"sierradb|sierradb-nodes"} == 0
         for: 1m
         labels: {severity: critical}
@@ -26,8 +27,20 @@ groups:
           summary: "{{ $labels.instance }} is down"
           description: "Clients of this node must connect to another node. Check its log for the cause."
 
+      # More servers share the labels than any of these servers has nodes in its cluster.
+      - alert: SierraDBClustersShareLabels
+        expr: >-
+          count by (job, namespace, cluster) (sierradb_build_info)
+          > (max by (job, namespace, cluster) (count without (node) (sierradb_cluster_node_up))
+          or group by (job, namespace, cluster) (sierradb_build_info))
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Several SierraDB clusters have the same labels"
+          description: "One cluster can hide the alerts of another. Give the targets of each cluster or single server their own `cluster` label."
+
       - alert: SierraDBNoLeader
-        expr: max by (job) (sierradb_cluster_partitions_without_leader) > 0
+        expr: max by (job, namespace, cluster) (sierradb_cluster_partitions_without_leader) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -68,7 +81,7 @@ groups:
           description: "The server rejects appends when about 32 MB are left. No data is lost, and appends resume when you free space."
 
       - alert: SierraDBDiskGone
-        expr: up == 1 and on (job, instance) sierradb_build_info unless on (job, instance) sierradb_disk_free_bytes
+        expr: up == 1 and on (job, namespace, cluster, instance) sierradb_build_info unless on (job, namespace, cluster, instance) sierradb_disk_free_bytes
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -76,7 +89,7 @@ groups:
           description: "The directory was deleted or unmounted, and the server rejects appends. Bring the directory back before you restart the server."
 
       - alert: SierraDBNodeMissing
-        expr: min by (job, node) (sierradb_cluster_node_up) == 0
+        expr: min by (job, namespace, cluster, node) (sierradb_cluster_node_up) == 0
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -92,7 +105,7 @@ groups:
           description: "A disk was rolled back to an old copy, or only some nodes accepted a loss. See Node restored from a disk snapshot in docs/operate/data-loss.md."
 
       - alert: SierraDBFewCopies
-        expr: max by (job) (sierradb_cluster_partitions_with_few_copies) > 0
+        expr: max by (job, namespace, cluster) (sierradb_cluster_partitions_with_few_copies) > 0
         for: 30m
         labels: {severity: warning}
         annotations:
@@ -122,7 +135,7 @@ groups:
           description: "{{ $labels.instance }} saw {{ $value }} leader changes in the last hour. Check the network between the nodes and garbage collection pauses."
 
       - alert: SierraDBClocks
-        expr: max by (job) (abs(sierradb_cluster_clock_ahead_seconds)) > 1
+        expr: max by (job, namespace, cluster) (abs(sierradb_cluster_clock_ahead_seconds)) > 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -131,7 +144,7 @@ groups:
 
       - alert: SierraDBSlowAppends
         expr: >-
-          histogram_quantile(0.99, sum by (job, instance, le) (
+          histogram_quantile(0.99, sum by (job, namespace, cluster, instance, le) (
           rate(sierradb_command_duration_seconds_bucket{command=~"eappend|emappend|exec"}[5m]))) > 0.5
         for: 10m
         labels: {severity: warning}
@@ -148,7 +161,7 @@ groups:
           description: "Every append waits for fsync. See Slow appends in docs/operate/capacity.md."
 
       - alert: SierraDBOverloaded
-        expr: sum by (job, instance) (rate(sierradb_error_replies_total{code="MAILBOXFULL"}[5m])) > 0
+        expr: sum by (job, namespace, cluster, instance) (rate(sierradb_error_replies_total{code="MAILBOXFULL"}[5m])) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -186,28 +199,52 @@ groups:
           summary: "Index merges on {{ $labels.instance }} are falling behind"
           description: "Appends and reads slow down. The disk is full or too slow for the load."
 
-      # Only the node that was backed up records the time of the backup.
+      # Only the node that was backed up knows the time. These two rules remember the times after the loss of that
+      # node or its disk, until the whole cluster has been gone for seven days.
+      - record: kind:sierradb_backup_timestamp_seconds:max
+        expr: >-
+          max by (job, namespace, cluster, kind) (last_over_time(sierradb_backup_timestamp_seconds[27h]))
+          or last_over_time(kind:sierradb_backup_timestamp_seconds:max[7d])
+          and on (job, namespace, cluster) last_over_time(sierradb_last_backup_timestamp_seconds[7d])
+
+      - record: kind:sierradb_backup_retired_timestamp_seconds:max
+        expr: >-
+          max by (job, namespace, cluster, kind) (max_over_time(kind:sierradb_backup_retired_timestamp_seconds:max[7d])
+          or sierradb_backup_retired_timestamp_seconds)
+          and on (job, namespace, cluster) last_over_time(sierradb_last_backup_timestamp_seconds[7d])
+
+      # The last clause covers a store whose kinds are all retired, and servers before 0.8.0, which report no kinds.
       - alert: SierraDBBackupOld
-        expr: time() - (max by (job) (sierradb_last_backup_timestamp_seconds) > 0) > 26 * 3600
+        expr: >-
+          time() - kind:sierradb_backup_timestamp_seconds:max{kind!="continuous"} > 26 * 3600
+          unless kind:sierradb_backup_timestamp_seconds:max <= kind:sierradb_backup_retired_timestamp_seconds:max
+          or on (job, namespace, cluster)
+          time() - (max by (job, namespace, cluster) (sierradb_last_backup_timestamp_seconds) > 0) > 26 * 3600
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The last successful backup is {{ $value | humanizeDuration }} old"
-          description: "Backups are not running, are failing, or have found corruption. Run `sierradb backup` manually and check its output."
+          summary: "The last successful {{ with $labels.kind }}--{{ . }} {{ end }}backup is {{ $value | humanizeDuration }} old"
+          description: "Backups are not running, are failing, or have found corruption. Run `sierradb backup` manually and check its output.{{ with $labels.kind }} If you no longer make this backup, run ECUT RETIRE {{ . }}.{{ end }}"
 
-      # A backup time that changed 20 times within half an hour identifies a continuous backup.
-      # After 27 hours without one, only SierraDBBackupOld remains.
+      # The second half covers servers before 0.8.0: a time that changed 20 times in half an hour identifies a continuous backup.
       - alert: SierraDBRecoveryPointOld
         expr: >-
-          time() - max by (job) (last_over_time(sierradb_last_backup_timestamp_seconds[27h])) > 300
-          and max by (job) (max_over_time(changes(sierradb_last_backup_timestamp_seconds[30m])[27h:5m])) >= 20
+          time() - kind:sierradb_backup_timestamp_seconds:max{kind="continuous"} > 300
+          unless kind:sierradb_backup_timestamp_seconds:max <= kind:sierradb_backup_retired_timestamp_seconds:max
+          unless time() - kind:sierradb_backup_timestamp_seconds:max - 300
+          <= on (job, namespace, cluster) group_left () max by (job, namespace, cluster) (last_over_time(sierradb_backup_interval_seconds[1h]))
+          or
+          time() - max by (job, namespace, cluster) (last_over_time(sierradb_last_backup_timestamp_seconds[27h])) > 300
+          and max by (job, namespace, cluster) (max_over_time(changes(sierradb_last_backup_timestamp_seconds[30m])[27h:5m])) >= 20
+          unless on (job, namespace, cluster) kind:sierradb_backup_timestamp_seconds:max{kind="continuous"}
+          unless on (job, namespace, cluster) kind:sierradb_backup_retired_timestamp_seconds:max{kind="continuous"}
         labels: {severity: critical}
         annotations:
           summary: "The recovery point of the continuous backup is {{ $value | humanizeDuration }} old"
-          description: "Newer events are not backed up. Check the output of `sierradb backup --follow`."
+          description: "Newer events are not backed up. Check the output of `sierradb backup --follow`.{{ with $labels.kind }} If you no longer make this backup, run ECUT RETIRE {{ . }}.{{ end }}"
 
       - alert: SierraDBNoBackup
-        expr: max by (job) (sierradb_last_backup_timestamp_seconds) == 0
+        expr: max by (job, namespace, cluster) (sierradb_last_backup_timestamp_seconds) == 0
         for: 26h
         labels: {severity: warning}
         annotations:
@@ -249,9 +286,9 @@ groups:
       # A healthy group lags by five seconds of appends, plus up to 1000 filtered events per member.
       - alert: SierraDBGroupBehind
         expr: >-
-          max by (job, group) (sierradb_group_lag_events) > 1000 * (10 + max by (job, group) (sierradb_group_members))
-          unless max by (job, group) (sierradb_group_lag_events)
-          < on (job) group_left () max by (job) (increase(sierradb_events_total[5m]))
+          max by (job, namespace, cluster, group) (sierradb_group_lag_events) > 1000 * (10 + max by (job, namespace, cluster, group) (sierradb_group_members))
+          unless max by (job, namespace, cluster, group) (sierradb_group_lag_events)
+          < on (job, namespace, cluster) group_left () max by (job, namespace, cluster) (increase(sierradb_events_total[5m]))
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -259,7 +296,7 @@ groups:
           description: "The lag exceeds five minutes of appends. The members are too slow or too few, or events wait in delayed streams. ESUBS GROUPS lists both."
 
       - alert: SierraDBGroupWithoutMembers
-        expr: max by (job, group) (sierradb_group_members) == 0
+        expr: max by (job, namespace, cluster, group) (sierradb_group_members) == 0
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -267,7 +304,7 @@ groups:
           description: "Start its consumers. If you no longer need the group, run EGROUP {{ $labels.group }} DELETE."
 
       - alert: SierraDBGroupMemberHangs
-        expr: max by (job, group, member) (sierradb_group_member_hang_seconds)
+        expr: max by (job, namespace, cluster, group, member) (sierradb_group_member_hang_seconds)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -275,14 +312,14 @@ groups:
           description: "The member keeps its events because it is the only member or still sends commands. Restart it, or lower its COUNT if a page normally takes this long."
 
       - alert: SierraDBGroupMemberTimedOut
-        expr: time() - max by (job, group, member) (sierradb_group_member_timeout_timestamp_seconds) < 3600
+        expr: time() - max by (job, namespace, cluster, group, member) (sierradb_group_member_timeout_timestamp_seconds) < 3600
         labels: {severity: warning}
         annotations:
           summary: "Member {{ $labels.member }} of consumer group {{ $labels.group }} timed out"
           description: "Its events were reassigned to other members. The member is stalled, or works for longer than group.member_timeout_ms without sending PING."
 
       - alert: SierraDBGroupStreamsSetAside
-        expr: max by (job, group) (sierradb_group_set_aside_streams) > 0
+        expr: max by (job, namespace, cluster, group) (sierradb_group_set_aside_streams) > 0
         labels: {severity: warning}
         annotations:
           summary: "Consumer group {{ $labels.group }} has parked {{ $value }} streams"
@@ -290,7 +327,7 @@ groups:
 
       # A stream is not counted while it is being redelivered, so the range bridges short gaps.
       - alert: SierraDBGroupStreamsDelayed
-        expr: max by (job, group) (max_over_time(sierradb_group_delayed_streams[2m])) > 0
+        expr: max by (job, namespace, cluster, group) (max_over_time(sierradb_group_delayed_streams[2m])) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -298,7 +335,7 @@ groups:
           description: "The members keep rejecting events, and the later events of these streams wait. ESUBS GROUPS lists the events."
 
       - alert: SierraDBGroupRetriesPending
-        expr: max by (job, group) (sierradb_group_retrying_streams) > 0
+        expr: max by (job, namespace, cluster, group) (sierradb_group_retrying_streams) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -306,14 +343,14 @@ groups:
           description: "The members are missing, stalled or too slow. ESUBS GROUPS shows the members and the lag."
 
       - alert: SierraDBWorkersEntriesSetAside
-        expr: max by (job, stream, group) (sierradb_workers_set_aside_entries) > 0
+        expr: max by (job, namespace, cluster, stream, group) (sierradb_workers_set_aside_entries) > 0
         labels: {severity: warning}
         annotations:
           summary: "Consumer group {{ $labels.group }} on stream {{ $labels.stream }} has parked {{ $value }} entries"
           description: "ESUBS WORKERS lists the entries. Fix the consumers, then redeliver the entries from the web console."
 
       - alert: SierraDBGroupPartitionsUnreadable
-        expr: max by (job, group) (sierradb_group_unreadable_partitions) > 0
+        expr: max by (job, namespace, cluster, group) (sierradb_group_unreadable_partitions) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -323,9 +360,9 @@ groups:
       - alert: SierraDBFeedConsumerBehind
         # A consumer that moves to another node leaves a stale series behind, so the smallest lag counts.
         expr: >-
-          min by (job, group, name) (sierradb_poller_lag_events) > 10000
-          unless min by (job, group, name) (sierradb_poller_lag_events)
-          < on (job) group_left () max by (job) (increase(sierradb_events_total[5m]))
+          min by (job, namespace, cluster, group, name) (sierradb_poller_lag_events) > 10000
+          unless min by (job, namespace, cluster, group, name) (sierradb_poller_lag_events)
+          < on (job, namespace, cluster) group_left () max by (job, namespace, cluster) (increase(sierradb_events_total[5m]))
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -335,8 +372,8 @@ groups:
       - alert: SierraDBFeedConsumerMissing
         # Nodes forget idle names, so look back a day. SierraDBGroupWithoutMembers covers groups.
         expr: >-
-          min by (job, name) (last_over_time(sierradb_poller_idle_seconds{group=""}[1d]))
-          unless min by (job, name) (sierradb_poller_idle_seconds{group=""}) < 300
+          min by (job, namespace, cluster, name) (last_over_time(sierradb_poller_idle_seconds{group=""}[1d]))
+          unless min by (job, namespace, cluster, name) (sierradb_poller_idle_seconds{group=""}) < 300
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -368,8 +405,8 @@ groups:
 
       - alert: SierraDBPauses
         expr: >-
-          sum by (job, instance) (rate(jvm_gc_collection_seconds_sum{gc!~".*Cycles"}[5m])) > 0.1
-          and on (job, instance) sierradb_build_info
+          sum by (job, namespace, cluster, instance) (rate(jvm_gc_collection_seconds_sum{gc!~".*Cycles"}[5m])) > 0.1
+          and on (job, namespace, cluster, instance) sierradb_build_info
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -379,8 +416,8 @@ groups:
       # ZGC does not pause when the heap is too small. It collects continuously, and stalls threads that allocate.
       - alert: SierraDBHeapTooSmall
         expr: >-
-          sum by (job, instance) (rate(jvm_gc_collection_seconds_sum{gc=~".*Cycles"}[5m])) > 0.5
-          and on (job, instance) sierradb_build_info
+          sum by (job, namespace, cluster, instance) (rate(jvm_gc_collection_seconds_sum{gc=~".*Cycles"}[5m])) > 0.5
+          and on (job, namespace, cluster, instance) sierradb_build_info
         for: 10m
         labels: {severity: warning}
         annotations:

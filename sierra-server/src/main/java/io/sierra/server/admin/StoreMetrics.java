@@ -9,7 +9,8 @@ import io.sierra.server.info.EventCounter;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.archive.ArchiveStatus;
-import io.sierra.storage.backup.LastBackup;
+import io.sierra.storage.backup.internal.BackupKind;
+import io.sierra.storage.backup.internal.BackupTimes;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.internal.CompressionStatus;
@@ -19,6 +20,7 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -111,12 +113,38 @@ final class StoreMetrics {
     }
 
     private static void backup(MetricFamilyBuilder out, NodeStatus status) {
+        BackupTimes times = new BackupTimes(Path.of(status.directory()));
         out.gauge(
                 "last_backup_timestamp_seconds",
                 "Unix time at which the last successful backup of this node completed, or the"
                     + " recovery point of a continuous backup through this node. 0 if no backup is"
                     + " known.",
-                LastBackup.of(Path.of(status.directory())).map(Instant::getEpochSecond).orElse(0L));
+                times.last().map(Instant::getEpochSecond).orElse(0L));
+        out.gauges(
+                "backup_timestamp_seconds",
+                "Unix time of the last successful backup of each kind through this node:"
+                        + " continuous, address or dir. Absent if the kind is unused or retired.",
+                "kind",
+                secondsByKind(times::last));
+        out.gauges(
+                "backup_retired_timestamp_seconds",
+                "Unix time of the last ECUT RETIRE of each kind on this node.",
+                "kind",
+                secondsByKind(times::lastRetirement));
+        out.gauge(
+                "backup_interval_seconds",
+                "Interval of the continuous backup through this node. 0 if unknown.",
+                times.interval().toMillis() / 1e3);
+    }
+
+    private static Map<String, Double> secondsByKind(
+            Function<BackupKind, Optional<Instant>> timeOf) {
+        Map<String, Double> seconds = new LinkedHashMap<>();
+        for (BackupKind kind : BackupKind.values()) {
+            timeOf.apply(kind)
+                    .ifPresent(time -> seconds.put(kind.label(), time.toEpochMilli() / 1e3));
+        }
+        return seconds;
     }
 
     private static void erasures(MetricFamilyBuilder out, Node node) {

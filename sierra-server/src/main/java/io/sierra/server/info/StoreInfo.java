@@ -12,7 +12,8 @@ import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.archive.ArchiveStatus;
-import io.sierra.storage.backup.LastBackup;
+import io.sierra.storage.backup.internal.BackupKind;
+import io.sierra.storage.backup.internal.BackupTimes;
 import io.sierra.storage.deadline.internal.DeadlineService;
 import io.sierra.storage.deadline.internal.DeadlineStatus;
 import io.sierra.storage.internal.CompressionStatus;
@@ -60,7 +61,7 @@ final class StoreInfo {
         disk(out, status);
         deadlines(out);
         scrub(out);
-        out.field("last_backup_time", lastBackup(status));
+        backups(out, new BackupTimes(Path.of(status.directory())));
         out.field("erase_delay_ms", node.eraseDelayMillis());
         out.field("retention_enabled", node.features().contains(Features.EXPIRED) ? 1 : 0);
         SegmentAges ages = node.ages();
@@ -111,9 +112,16 @@ final class StoreInfo {
         out.field("scrub_last_finding", scrub.lastFinding());
     }
 
-    /** Returns the Unix time of the last backup in seconds, or 0 if none is recorded. */
-    private static long lastBackup(NodeStatus status) {
-        return LastBackup.of(Path.of(status.directory())).map(Instant::getEpochSecond).orElse(0L);
+    private static void backups(InfoWriter out, BackupTimes times) {
+        out.field("last_backup_time", times.last().map(Instant::getEpochSecond).orElse(0L));
+        for (BackupKind kind : BackupKind.values()) {
+            times.last(kind)
+                    .ifPresent(time ->
+                            out.field("backup_time_" + kind.label(), time.getEpochSecond()));
+        }
+        if (times.last(BackupKind.CONTINUOUS).isPresent()) {
+            out.field("backup_interval_ms", times.interval().toMillis());
+        }
     }
 
     private static void compression(InfoWriter out, CompressionStatus status) {

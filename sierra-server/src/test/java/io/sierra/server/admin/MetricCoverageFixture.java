@@ -23,10 +23,13 @@ import io.sierra.server.testing.FakeNode;
 import io.sierra.server.testing.TestTlsIdentity;
 import io.sierra.server.tls.TlsContext;
 import io.sierra.server.tls.TlsFiles;
+import io.sierra.storage.backup.internal.BackupKind;
+import io.sierra.storage.backup.internal.BackupTimes;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -65,6 +68,9 @@ public final class MetricCoverageFixture {
             member.join(cluster.status());
             member.reportScrub(new ScrubStatus("waiting", 0, 0, 1, 1_000, 0, ""));
             appendTroubledGroup(real);
+            BackupTimes backups = new BackupTimes(directory.resolve("store"));
+            backups.record(BackupKind.DIR, Instant.now());
+            backups.retire(BackupKind.ADDRESS, Instant.now());
             return pageOf(member, frontEnd) + pageOf(real, frontEnd);
         }
     }

@@ -65,6 +65,16 @@ final class DeploymentFilesTest {
     }
 
     @Test
+    void everyAggregationAndJoin_keepsClustersApart() throws IOException {
+        String rules = Files.readString(ROOT.resolve("deploy/prometheus/sierradb.rules.yml"));
+
+        assertThat(Pattern.compile("\\b(?:by|on) \\(([^)]+)").matcher(rules).results())
+                .isNotEmpty()
+                .allSatisfy(labels ->
+                        assertThat(labels.group(1)).startsWith("job, namespace, cluster"));
+    }
+
+    @Test
     void everyDashboardQuery_isLimitedToOurTargets() throws IOException {
         assertThat(Files.readAllLines(ROOT.resolve("deploy/grafana/sierradb.json")))
                 .filteredOn(line -> line.contains("\"expr\""))

@@ -37,4 +37,22 @@ class LastBackupInfoTest extends AbstractServerTest<RealServer> {
         assertThat(client.call("INFO", "persistence")).containsPattern("last_backup_time:[1-9]");
         assertThat(client.call("ECUT", "NOW")).contains("expected ECUT [AVAILABLE|DONE]");
     }
+
+    @Test
+    void eachKind_keepsItsTimeUntilItIsRetired() throws IOException {
+        client.call("ECUT", "DONE", "3600000", "5000");
+        String continuous =
+                client.call("INFO", "persistence")
+                        .replaceAll("(?s).*(backup_time_continuous:\\d+).*", "$1");
+        client.call("ECUT", "DONE");
+        assertThat(client.call("INFO", "persistence"))
+                .contains(continuous, "backup_time_address:", "backup_interval_ms:5000");
+
+        assertThat(client.call("ECUT", "RETIRE", "continuous")).isEqualTo("+OK\r\n");
+
+        assertThat(client.call("INFO", "persistence"))
+                .contains("backup_time_address:")
+                .doesNotContain("backup_time_continuous");
+        assertThat(client.call("ECUT", "RETIRE", "hourly")).startsWith("-INVALIDARG");
+    }
 }

@@ -61,9 +61,9 @@ final class MetricsPageTest {
                             """),
                     new Section(
                             "Backups and corruption",
-                            "last_backup_|scrub_",
+                            "last_backup_|backup_|scrub_",
                             """
-                            Only the node that was backed up knows the time of the backup, so aggregate `sierradb_last_backup_timestamp_seconds` with `max`.
+                            Only the node that was backed up knows the time of the backup, so aggregate these times with `max`.
                             Any scrub finding means [corruption](../operate/corruption.md).
                             """),
                     new Section(

@@ -1,10 +1,8 @@
 package io.sierra.storage.backup;
 
+import io.sierra.storage.backup.internal.BackupTimes;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -14,23 +12,16 @@ import java.util.Optional;
  * them. Nothing else in the store depends on the file.
  */
 public final class LastBackup {
-    private static final String NAME = "last-backup";
 
     private LastBackup() {}
 
     /** Records a backup's completion time in the store. A failure does not affect the backup. */
     public static void note(Path directory, Instant end) throws IOException {
-        Path temporary = directory.resolve(NAME + ".tmp");
-        Files.writeString(temporary, end + "\n");
-        Files.move(temporary, directory.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
+        new BackupTimes(directory).record(end);
     }
 
     /** Returns the completion time of the last backup, or empty if it is unknown. */
     public static Optional<Instant> of(Path directory) {
-        try {
-            return Optional.of(Instant.parse(Files.readString(directory.resolve(NAME)).strip()));
-        } catch (IOException | DateTimeException _) {
-            return Optional.empty();
-        }
+        return new BackupTimes(directory).last();
     }
 }

@@ -29,6 +29,9 @@ public interface TopologyAdmin {
     /** Returns true if every node, even one that is down, has confirmed a capability. Blocks. */
     boolean isConfirmed(Capability capability) throws IOException;
 
+    /** Returns true if another member was restored for a drill. Blocks. */
+    boolean hasDrillPeer() throws IOException;
+
     /** Plans a resize without starting it. Blocks. */
     Plan planResize(int nodeCount) throws IOException;
 

@@ -15,7 +15,8 @@ import io.sierra.storage.backup.Backup;
 import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.EventBackup;
-import io.sierra.storage.backup.LastBackup;
+import io.sierra.storage.backup.internal.BackupKind;
+import io.sierra.storage.backup.internal.BackupTimes;
 import io.sierra.storage.backup.internal.DivergedStoreException;
 import io.sierra.storage.backup.internal.delta.ContinuousBackup;
 import io.sierra.storage.backup.internal.targets.TargetLocation;
@@ -180,6 +181,7 @@ final class BackupCommand extends StoreCommand {
     private int backUpFiles(TargetLocation location) throws IOException, SettingsException {
         Path directory = dataDirectory();
         try (StoreFiles store = StoreFiles.open(directory)) {
+            new TargetGuard(location, /* takesOver= */ false, err()).admit(store);
             BackupMethodValidator.checkForFiles(location, store);
             if (location.isContinuous()) {
                 throw new CommandFailedException(
@@ -205,11 +207,16 @@ final class BackupCommand extends StoreCommand {
     }
 
     /** Records the time of the backup for the server. Needs write permission on the store. */
-    private static void recordBackupTime(Path directory) {
+    private void recordBackupTime(Path directory) {
         try {
-            LastBackup.note(directory, Instant.now());
-        } catch (IOException _) {
-            // The backup is valid even if its time is not recorded.
+            new BackupTimes(directory).record(BackupKind.DIR, Instant.now());
+        } catch (IOException e) {
+            err().printf(
+                            "sierradb: warning: the backup is complete, but is not reported to"
+                                + " monitoring, which needs write permission and free space in %s:"
+                                + " %s%n",
+                            directory, e.getMessage())
+                    .flush();
         }
     }
 
@@ -218,10 +225,13 @@ final class BackupCommand extends StoreCommand {
             RemoteStore.Cut cut = source.cut();
             boolean isContinuous = location.isContinuous();
             if (!isContinuous) {
-                BackupMethodValidator.checkForEvents(location, cut.store().storeId());
+                BackupMethodValidator.checkForEvents(
+                        location, cut.store().storeId(), source.history());
             }
+            TargetGuard guard = new TargetGuard(location, continuous.takesOver, err());
+            guard.admit(source);
             if (isContinuous || continuous.startsLog()) {
-                return backUpContinuously(server, source, location);
+                return backUpContinuously(server, source, location, guard);
             }
             if (continuous.keepDays != null) {
                 throw wrongUsage(
@@ -246,7 +256,8 @@ final class BackupCommand extends StoreCommand {
         }
     }
 
-    private int backUpContinuously(RemoteServer server, RemoteStore source, TargetLocation location)
+    private int backUpContinuously(
+            RemoteServer server, RemoteStore source, TargetLocation location, TargetGuard guard)
             throws IOException {
         if (keep != null) {
             throw wrongUsage("--keep does not apply to a continuous backup: use --keep-days");
@@ -262,6 +273,7 @@ final class BackupCommand extends StoreCommand {
                         server,
                         source,
                         backup,
+                        guard,
                         () ->
                                 new BackupProgress(
                                         err(), progress(Progress.Unit.BYTES), bytesPerSecond),
@@ -269,7 +281,7 @@ final class BackupCommand extends StoreCommand {
                         err())) {
             if (continuous.follows) {
                 follower.follow(continuous.interval());
-            } else if (!follower.runOnce()) {
+            } else if (!follower.runOnce(continuous.takesOver)) {
                 return 1;
             }
         } catch (DivergedStoreException e) {

@@ -25,6 +25,7 @@ final class BackupFollower implements AutoCloseable {
 
     private final RemoteServer server;
     private final ContinuousBackup backup;
+    private final TargetGuard guard;
     private final Supplier<BackupProgress> progress;
     private final PrintWriter out;
     private final PrintWriter err;
@@ -41,12 +42,14 @@ final class BackupFollower implements AutoCloseable {
             RemoteServer server,
             RemoteStore connection,
             ContinuousBackup backup,
+            TargetGuard guard,
             Supplier<BackupProgress> progress,
             PrintWriter out,
             PrintWriter err) {
         this.server = server;
         this.connection = connection;
         this.backup = backup;
+        this.guard = guard;
         this.progress = progress;
         this.listener = progress.get();
         this.out = out;
@@ -54,7 +57,7 @@ final class BackupFollower implements AutoCloseable {
     }
 
     /** Adds one recovery point, checks the target, and returns true if the point is complete. */
-    boolean runOnce() throws IOException {
+    boolean runOnce(boolean isTakeover) throws IOException {
         long start = System.nanoTime();
         ContinuousBackup.Point point;
         try {
@@ -69,10 +72,15 @@ final class BackupFollower implements AutoCloseable {
             point = advance(Runnable::run);
         }
         print(point);
-        if (!listener.isIncomplete()) {
-            connected().noteRecoveryPoint(since(start));
+        if (listener.isIncomplete()) {
+            return false;
         }
-        return !listener.isIncomplete();
+        if (isTakeover) { // monitoring now expects the continuous backup to resume
+            connected().noteRecoveryPoint(since(start), Duration.ZERO);
+        } else {
+            connected().noteCompleted();
+        }
+        return true;
     }
 
     /** Runs until the thread is interrupted, or until the target rejects the store. */
@@ -91,7 +99,7 @@ final class BackupFollower implements AutoCloseable {
                 if (maintain(BACKGROUND)
                         && !backup.isMaintenanceOverdue()
                         && !listener.isIncomplete()) {
-                    connected().noteRecoveryPoint(since(start));
+                    connected().noteRecoveryPoint(since(start), interval);
                 }
                 if (!isAnnounced || failures > 0 || wasIncomplete != listener.isIncomplete()) {
                     print(point);
@@ -129,6 +137,7 @@ final class BackupFollower implements AutoCloseable {
         try {
             ContinuousBackup.Point point =
                     backup.advance(source.cut().store(), source.history(), source, listener);
+            guard.onRecoveryPoint();
             RecoveryPoints.clockProblem(point.time()).ifPresent(listener::incomplete);
             return point;
         } catch (IOException e) {
@@ -156,6 +165,7 @@ final class BackupFollower implements AutoCloseable {
     private RemoteStore connected() throws IOException {
         if (connection == null) {
             connection = new RemoteStore(server);
+            guard.admit(connection);
             connection.paceReads(pacingInterval);
         }
         return connection;

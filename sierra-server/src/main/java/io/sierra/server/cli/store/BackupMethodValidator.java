@@ -6,6 +6,7 @@ import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupTarget;
+import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.backup.internal.targets.TargetLocation;
 import io.sierra.storage.check.StoreFiles;
 import java.io.IOException;
@@ -20,11 +21,14 @@ final class BackupMethodValidator {
     private BackupMethodValidator() {}
 
     /** Rejects a backup with {@code --dir} if the target has this store's network backups. */
-    static void checkForFiles(TargetLocation target, StoreFiles store) {
+    static void checkForFiles(TargetLocation target, StoreFiles store) throws IOException {
         UUID ownId = store.meta().storeId();
         Optional<UUID> found = storeIn(target).map(MetaFile::storeId);
         if (found.isEmpty() || found.get().equals(ownId)) {
             return;
+        }
+        if (IdFile.HISTORY.of(store.device()).isPresent()) {
+            throw restoredStoreError(target);
         }
         if (found.get().equals(otherMethodsId(ownId))
                 || found.equals(clusterStoreId(store).map(BackupMethodValidator::otherMethodsId))) {
@@ -33,7 +37,7 @@ final class BackupMethodValidator {
     }
 
     /** Rejects a backup with {@code --address} if the target has backups of a data directory. */
-    static void checkForEvents(TargetLocation target, UUID ownId) {
+    static void checkForEvents(TargetLocation target, UUID ownId, UUID history) {
         MetaFile found = storeIn(target).orElse(null);
         if (found == null || found.storeId().equals(ownId)) {
             return;
@@ -41,7 +45,10 @@ final class BackupMethodValidator {
         // Only a file backup of a cluster node has the REPLICAS feature.
         if (found.storeId().equals(otherMethodsId(ownId))
                 || found.features().contains(Features.REPLICAS)) {
-            throw mixedMethodsError(target, "--address", "--dir");
+            boolean isRestored = !history.equals(ownId);
+            throw isRestored
+                    ? restoredStoreError(target)
+                    : mixedMethodsError(target, "--address", "--dir");
         }
     }
 
@@ -66,13 +73,19 @@ final class BackupMethodValidator {
         }
     }
 
-    /** Returns the error for mixed backup methods, which a restored store can also cause. */
+    /** The id of a restored store does not reveal the method of the backups in the target. */
+    private static CommandFailedException restoredStoreError(TargetLocation target) {
+        return new CommandFailedException(
+                "the store was restored, and cannot continue the backups in "
+                        + target
+                        + ": move these backups away, or use a new target");
+    }
+
     private static CommandFailedException mixedMethodsError(
             TargetLocation target, String used, String other) {
         return new CommandFailedException(
                 ("cannot add a backup with %s to %s, which contains backups made with %s: use a"
-                                + " separate target for each method (a store that was restored from"
-                                + " an --address backup also needs a new target)")
+                                + " separate target for each method")
                         .formatted(used, target, other));
     }
 }

@@ -38,7 +38,7 @@ final class FollowArguments {
             description =
                     "Continue a continuous backup with a restored store, and stop the backups of"
                             + " the previous store. Earlier recovery points are kept.")
-    private boolean takesOver;
+    boolean takesOver;
 
     /** For tests and benchmarks. */
     @Option(names = "--fold-bytes", hidden = true, converter = ByteSizeConverter.class)

@@ -15,6 +15,7 @@ import io.sierra.storage.backup.internal.LaterDeletions;
 import io.sierra.storage.backup.internal.RestoreProblem;
 import io.sierra.storage.backup.internal.restore.FallbackRestore;
 import io.sierra.storage.backup.internal.restore.RestoreSettings;
+import io.sierra.storage.backup.internal.targets.BackupId;
 import io.sierra.storage.backup.internal.targets.TargetLocation;
 import io.sierra.storage.bucket.internal.ArchiveTiming;
 import io.sierra.storage.io.Device;
@@ -54,7 +55,7 @@ import picocli.CommandLine.Parameters;
         footer = {
             "  sierradb restore s3://bucket/shop --to-time 2027-01-05T09:41Z --dir data",
             "  sierradb restore /mnt/backup --dir /var/lib/sierradb-new",
-            "  sierradb restore /mnt/backup --backup 2026-11-21T17-13-01.042Z --dir /tmp/drill"
+            "  sierradb restore /mnt/backup --backup 2026-11-21T17-13-01.042Z --dir copy --drill"
         })
 final class RestoreCommand extends StoreCommand {
 
@@ -105,7 +106,9 @@ final class RestoreCommand extends StoreCommand {
 
     @Option(
             names = "--drill",
-            description = "Create a trial copy, whose server never writes to cold storage.")
+            description =
+                    "Create a trial copy, which never writes to cold storage or to the backup"
+                            + " targets of the original.")
     private boolean isDrill;
 
     @Option(
@@ -238,9 +241,26 @@ final class RestoreCommand extends StoreCommand {
         if (result.hasDeadlineRecords()) {
             DeadlineReport.print(directory, result.manifest().store(), out);
         }
+        if (!isDrill) {
+            boolean isContinuous = BackupId.isBase(result.manifest().id());
+            out.println(
+                    backupAdvice(isContinuous ? ShellWord.of(requireNonNull(target)) : "TARGET"));
+        }
         out.println(CONSUMER_ADVICE);
         out.flush();
         return exitCode;
+    }
+
+    private static String backupAdvice(String continuousTarget) {
+        return """
+        If this store replaces the original, start its server, and then resume each backup:
+          A continuous backup needs one takeover, with its usual connection options:
+            sierradb backup %s --address HOST:PORT --take-over
+          Single backups (--dir or --address) need an empty target, unless you have restored
+            the newest --dir backup of their target. Move the old backups away, run the
+            scheduled command once, and then delete the old backups, which no erasure reaches.\
+        """
+                .formatted(continuousTarget);
     }
 
     private RestoreReport report(Path directory, boolean isByTime) {

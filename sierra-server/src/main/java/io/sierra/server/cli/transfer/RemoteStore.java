@@ -62,6 +62,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
     private final ReconnectingClient link;
     private final Cut cut;
     private final UUID history;
+    private final boolean isDrill;
     private ScanPacer pacer;
     private @Nullable UUID lossId;
     private boolean wasLastCutOfOneInstant;
@@ -101,6 +102,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
             RespValue.Dictionary reply = takeCut();
             cut = read(reply);
             history = historyIn(reply, cut);
+            isDrill = reply.entries().containsKey("drill");
             pacer = pacerFor(Duration.ZERO, cut);
         } catch (RespValue.RefusedException e) {
             link.close();
@@ -283,6 +285,12 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
         return history;
     }
 
+    /** Returns true if the store was restored for a drill. */
+    @Internal
+    public boolean isDrill() {
+        return isDrill;
+    }
+
     @Internal
     public boolean wasLastCutOfOneInstant() {
         return wasLastCutOfOneInstant;
@@ -290,11 +298,15 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
 
     /** Tells the server that the backup has all events that are older than {@code age}. */
     @Internal
-    public void noteRecoveryPoint(Duration age) {
+    public void noteRecoveryPoint(Duration age, Duration interval) {
+        List<Object> command = List.of("ECUT", "DONE", age.toMillis(), interval.toMillis());
         try {
-            if (link.call(List.of("ECUT", "DONE", age.toMillis()), StoredFractions.UNSUPPORTED)
-                    instanceof RespValue.Failed) {
-                noteCompleted();
+            // Servers before 0.8.0 reject the interval, and servers before 0.5.0 also the age.
+            for (int words = command.size(); words >= 2; words--) {
+                RespValue reply = link.call(command.subList(0, words), StoredFractions.UNSUPPORTED);
+                if (!(reply instanceof RespValue.Failed)) {
+                    return;
+                }
             }
         } catch (IOException | CommandFailedException _) {
             // The recovery point is valid even if the server is not told.

@@ -1,6 +1,7 @@
 package io.sierra.server.commands.server;
 
 import io.sierra.cluster.ConsistentSnapshot;
+import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.User;
@@ -10,7 +11,7 @@ import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.Features;
-import io.sierra.storage.backup.LastBackup;
+import io.sierra.storage.archive.internal.RestoreDrillGuard;
 import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.bucket.internal.EventClock;
 import io.sierra.storage.read.EventReader;
@@ -33,7 +34,7 @@ import java.util.UUID;
  * Supports backups. {@code ECUT} returns a consistent snapshot of all partitions' watermarks,
  * {@code ECUT GONE} lists the expired events in a range, {@code ECUT LOST} describes an accepted
  * data loss, {@code ECUT FRACTIONS} lists the fractions of a millisecond that other replies omit
- * from event times, and {@code ECUT DONE} records a completed backup.
+ * from event times, and {@link BackupReports} has the subcommands for monitoring.
  */
 public final class CutCommand extends ImmediateCommand {
     private static final String NO_PERMISSION =
@@ -45,20 +46,23 @@ public final class CutCommand extends ImmediateCommand {
     @Override
     protected void answer(Arguments request, Client client) {
         User limits = client.access().limits();
-        boolean isDone = (request.count() == 2 || request.count() == 3) && request.is(1, "DONE");
+        boolean isDone = 2 <= request.count() && request.count() <= 4 && request.is(1, "DONE");
+        boolean retires = request.count() == 3 && request.is(1, "RETIRE");
         boolean listsExpired = request.count() == 5 && request.is(1, "GONE");
         boolean listsFractions = request.count() == 5 && request.is(1, "FRACTIONS");
         boolean describesLoss = request.count() == 4 && request.is(1, "LOST");
         boolean skipsUnavailable = request.count() == 2 && request.is(1, "AVAILABLE");
         if (request.count() > 1
                 && !isDone
+                && !retires
                 && !skipsUnavailable
                 && !listsExpired
                 && !describesLoss
                 && !listsFractions) {
             throw new RefusedException(
                     "ERR syntax error, expected ECUT [AVAILABLE|DONE], or ECUT GONE|FRACTIONS"
-                            + " <partition> <start> <end>, or ECUT LOST <partition> <sequence>");
+                            + " <partition> <start> <end>, or ECUT LOST <partition> <sequence>,"
+                            + " or ECUT RETIRE <kind>");
         }
         if (limits != null && !limits.seesWholeStore()) {
             throw new RefusedException(NO_PERMISSION);
@@ -76,14 +80,12 @@ public final class CutCommand extends ImmediateCommand {
                             listsExpired
                                     ? findExpired(client, partitionId, first, end)
                                     : findFractions(client, partitionId, first, end));
+        } else if (isDone) {
+            BackupReports.done(request, client);
+        } else if (retires) {
+            BackupReports.retire(request, client);
         } else {
-            long ageMillis =
-                    request.count() == 3 ? number(request, 2, "age", Integer.MAX_VALUE) : 0;
-            client.async()
-                    .beginBlocking(() ->
-                            isDone
-                                    ? recordBackup(client, ageMillis)
-                                    : takeSnapshot(client, skipsUnavailable));
+            client.async().beginBlocking(() -> takeSnapshot(client, skipsUnavailable));
         }
     }
 
@@ -92,7 +94,7 @@ public final class CutCommand extends ImmediateCommand {
                 number(request, 2, "partition", client.node().partitioning().partitionCount() - 1);
     }
 
-    private static long number(Arguments request, int index, String name, long max) {
+    static long number(Arguments request, int index, String name, long max) {
         try {
             long number = Long.parseLong(request.text(index));
             if (0 <= number && number <= max) {
@@ -215,11 +217,12 @@ public final class CutCommand extends ImmediateCommand {
     /** Takes the snapshot, which involves other nodes. */
     private static Runnable takeSnapshot(Client client, boolean skipsUnavailable) {
         try {
+            Path directory = Path.of(client.node().status().directory());
+            boolean isDrill = skipsUnavailable && isDrill(client, directory);
             ConsistentSnapshot snapshot =
                     skipsUnavailable
                             ? client.node().snapshotOfAvailable()
                             : client.node().consistentSnapshot();
-            Path directory = Path.of(client.node().status().directory());
             Map<String, UUID> ids = new TreeMap<>();
             // A restored cluster has a new store id, on which all nodes agree.
             if (client.node().clusterStatus() == null) {
@@ -228,26 +231,17 @@ public final class CutCommand extends ImmediateCommand {
             if (skipsUnavailable) {
                 IdFile.LOSS.of(directory).ifPresent(id -> ids.put("loss", id));
             }
-            return () -> write(snapshot, ids, /* addsTime= */ skipsUnavailable, client);
+            return () -> write(snapshot, ids, /* addsTime= */ skipsUnavailable, isDrill, client);
         } catch (IOException | RuntimeException e) {
             String problem = "TRYAGAIN " + e.getMessage();
             return () -> client.connection().replyError(problem);
         }
     }
 
-    /** Records the backup time in the data directory, so that it survives a restart. */
-    private static Runnable recordBackup(Client client, long ageMillis) {
-        try {
-            LastBackup.note(
-                    Path.of(client.node().status().directory()),
-                    Instant.now().minusMillis(ageMillis));
-            return client::replyOk;
-        } catch (IOException e) {
-            return () ->
-                    client.connection()
-                            .replyError(
-                                    "ERR cannot record the time of the backup: " + e.getMessage());
-        }
+    /** In a cluster, only the restored node has the marker. */
+    private static boolean isDrill(Client client, Path directory) throws IOException {
+        TopologyAdmin cluster = client.node().topology();
+        return RestoreDrillGuard.isMarked(directory) || (cluster != null && cluster.hasDrillPeer());
     }
 
     /**
@@ -255,12 +249,17 @@ public final class CutCommand extends ImmediateCommand {
      * id differently, so that older backup tools fail instead of making an incomplete backup.
      */
     private static void write(
-            ConsistentSnapshot snapshot, Map<String, UUID> ids, boolean addsTime, Client client) {
+            ConsistentSnapshot snapshot,
+            Map<String, UUID> ids,
+            boolean addsTime,
+            boolean isDrill,
+            Client client) {
         RespWriter out = client.reply();
         Set<String> features = new TreeSet<>(snapshot.features());
         features.removeAll(Features.UNLISTED);
         features.remove(Features.COMPRESSED); // the backup tool writes plain segments
-        out.mapHeader((features.isEmpty() ? 5 : 6) + ids.size() + (addsTime ? 1 : 0));
+        out.mapHeader(
+                (features.isEmpty() ? 5 : 6) + ids.size() + (addsTime ? 1 : 0) + (isDrill ? 1 : 0));
         out.bulk(features.isEmpty() ? "store_id" : "store");
         out.bulk(snapshot.storeId().toString());
         if (!features.isEmpty()) {
@@ -281,6 +280,10 @@ public final class CutCommand extends ImmediateCommand {
             out.bulk(name);
             out.bulk(id.toString());
         });
+        if (isDrill) {
+            out.bulk("drill");
+            out.bool(true);
+        }
         if (addsTime) {
             out.bulk("time");
             out.integer(Instant.now().toEpochMilli());

@@ -2,7 +2,7 @@ import {numbered} from './info.js';
 import {address} from './place.js';
 import {text} from './resp.js';
 import {counted, duration} from './text.js';
-import {OLD_BACKUP_MILLIS, isErasureStuck, troublesOf} from './upkeep.js';
+import {OLD_BACKUP_MILLIS, backupsByKind, isErasureStuck, troublesOf} from './upkeep.js';
 
 // The limits are those of the alerts in deploy/prometheus.
 const MIN_FREE_SHARE = 0.1;
@@ -46,6 +46,7 @@ export function serverProblems(fields) {
         ...inPart('upkeep',
             number('last_backup_time') === 0 ? nodes.length === 0 && 'The store has no backup.'
                 : backupAge > OLD_BACKUP_MILLIS && `The last backup is older than ${OLD_BACKUP_MILLIS / 3_600_000} hours.`,
+            ...backupsByKind(fields).map(({name, hasStopped}) => hasStopped && `The ${name} backup has stopped.`),
             fields.get('archive_last_error') && 'Cold storage is failing.',
             fields.get('compression_last_error') && 'Compression is blocked.'),
         ...linked('#/retention', [number('retention_clock_jump_ms') !== 0

@@ -10,6 +10,7 @@ const LOOK_MILLIS = 10_000;
 
 // The limits are those of the alerts in deploy/prometheus.
 export const OLD_BACKUP_MILLIS = 26 * 3_600_000;
+const LATE_RECOVERY_POINT_MILLIS = 300_000;
 const LATE_ERASURE_MILLIS = 3_600_000;
 const RECENT_TIMEOUT_MILLIS = 3_600_000;
 
@@ -126,11 +127,27 @@ function since(millis) {
     return duration(Math.max(0, Date.now() - millis) / 1000);
 }
 
+/** Returns the last backup of each kind. A cluster node cannot tell a stopped backup from one that uses another node. */
+export function backupsByKind(fields) {
+    return [
+        ['continuous', 'continuous', LATE_RECOVERY_POINT_MILLIS + Number(fields.get('backup_interval_ms'))],
+        ['address', '--address', OLD_BACKUP_MILLIS],
+        ['dir', '--dir', OLD_BACKUP_MILLIS],
+    ].filter(([kind]) => fields.has(`backup_time_${kind}`)).map(([kind, name, maxAge]) => {
+        const millis = 1000 * Number(fields.get(`backup_time_${kind}`));
+        return {name, millis, hasStopped: !fields.has('cluster_this_node') && Date.now() - millis > maxAge};
+    });
+}
+
 /** In a cluster only the node that a backup was made of hears of it. */
 function backupLines(fields, isProblemListed) {
     const millis = 1000 * Number(fields.get('last_backup_time'));
     const isCluster = fields.has('cluster_this_node');
     const others = isCluster && 'Backups of other nodes are not shown.';
+    const kinds = backupsByKind(fields);
+    if (kinds.length > 0) {
+        return kinds.map((last) => line(`${since(last.millis)} ago (${last.name})`, last.hasStopped, time(last.millis), others));
+    }
     return [millis > 0 ? line(`${since(millis)} ago`, Date.now() - millis > OLD_BACKUP_MILLIS, time(millis), others)
         : isProblemListed && !isCluster ? line('Run sierradb backup to create one', false)
             : line(isCluster ? 'None recorded on this node' : 'None recorded', !isCluster, others)];

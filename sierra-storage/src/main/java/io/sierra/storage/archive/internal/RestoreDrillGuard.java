@@ -5,6 +5,7 @@ import io.sierra.storage.bucket.internal.ArchiveOwnerFile;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.UUID;
@@ -23,9 +24,17 @@ public final class RestoreDrillGuard {
         AtomicFile.write(store, MARKER, new byte[0]);
     }
 
+    public static boolean isMarked(Device store) throws IOException {
+        return store.exists(MARKER);
+    }
+
+    public static boolean isMarked(Path directory) {
+        return Files.exists(directory.resolve(MARKER));
+    }
+
     /** Returns why the store must not write to cold storage, or an empty string. */
     public static String objection(Device store, UUID storeId, Device archive) throws IOException {
-        if (store.exists(MARKER)) {
+        if (isMarked(store)) {
             return "no segments move during a restore drill: to use this store in production, delete %s and restart the server"
                     .formatted(store.describe(MARKER));
         }

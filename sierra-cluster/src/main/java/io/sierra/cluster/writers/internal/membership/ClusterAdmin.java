@@ -86,6 +86,14 @@ public final class ClusterAdmin implements TopologyAdmin {
     }
 
     @Override
+    public boolean hasDrillPeer() throws IOException {
+        return thread.call(() ->
+                membership.known().stream()
+                        .filter(membership::isMember)
+                        .anyMatch(node -> Handshakes.isOfDrill(membership.helloOf(node))));
+    }
+
+    @Override
     public Plan planResize(int nodeCount) throws IOException {
         return planOf(
                 thread.call(() -> {

@@ -10,11 +10,14 @@ import io.sierra.cluster.membership.internal.NodeReport;
 import io.sierra.cluster.membership.internal.TopologyAgreement;
 import io.sierra.cluster.replica.Replicas;
 import io.sierra.cluster.transport.PeerTransport;
+import io.sierra.storage.archive.internal.RestoreDrillGuard;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,9 +31,13 @@ final class Handshakes {
     /** Uses ClusterManager's logger, so that existing log configuration applies. */
     private static final Logger LOG = LoggerFactory.getLogger(ClusterManager.LOGGER);
 
+    /** Marks a drill's copy among the known features, where older releases ignore unknown names. */
+    private static final String DRILL = "restore-drill";
+
     private final ClusterOptions options;
     private final Hello.Layout layout;
     private final boolean isEmpty;
+    private final boolean isDrill;
     private final Device device;
     private final Membership membership;
     private final TopologyAgreement topology;
@@ -56,11 +63,13 @@ final class Handshakes {
             Replicas replicas,
             Releases releases,
             PeerTransport transport,
-            long startedAtMillis) {
+            long startedAtMillis)
+            throws IOException {
         this.startedAtMillis = startedAtMillis;
         this.options = options;
         this.layout = layout;
         this.isEmpty = isEmpty;
+        this.isDrill = RestoreDrillGuard.isMarked(device);
         this.device = device;
         this.membership = membership;
         this.topology = topology;
@@ -122,7 +131,22 @@ final class Handshakes {
                 options.tlsAddress(),
                 options.version(),
                 membership.protocol(),
-                membership.knowledge());
+                knowledge());
+    }
+
+    private Hello.Knowledge knowledge() {
+        Hello.Knowledge features = membership.knowledge();
+        if (!isDrill) {
+            return features;
+        }
+        Set<String> known = new TreeSet<>(features.known());
+        known.add(DRILL);
+        return new Hello.Knowledge(known, features.needed(), features.proposed());
+    }
+
+    /** Returns true if the sender's directory was restored for a drill. */
+    static boolean isOfDrill(@Nullable Hello hello) {
+        return hello != null && hello.knowledge().known().contains(DRILL);
     }
 
     /** Passes a handshake to the membership; returns false if the node is incompatible. */

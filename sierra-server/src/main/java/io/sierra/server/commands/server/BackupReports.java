@@ -1,0 +1,63 @@
+package io.sierra.server.commands.server;
+
+import io.sierra.server.commands.Client;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.Arguments;
+import io.sierra.storage.backup.internal.BackupKind;
+import io.sierra.storage.backup.internal.BackupTimes;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+
+/** Executes {@code ECUT DONE} and {@code ECUT RETIRE}, which update the {@link BackupTimes}. */
+final class BackupReports {
+    private BackupReports() {}
+
+    private interface Update {
+        void applyTo(BackupTimes times) throws IOException;
+    }
+
+    static void done(Arguments request, Client client) {
+        if (request.count() == 2) {
+            begin(client, times -> times.record(BackupKind.ADDRESS, Instant.now()));
+            return;
+        }
+        Duration age = duration(request, 2, "age");
+        Duration interval = request.count() == 4 ? duration(request, 3, "interval") : Duration.ZERO;
+        begin(
+                client,
+                times -> {
+                    times.recordInterval(interval);
+                    times.record(BackupKind.CONTINUOUS, Instant.now().minus(age));
+                });
+    }
+
+    static void retire(Arguments request, Client client) {
+        for (BackupKind kind : BackupKind.values()) {
+            if (request.is(2, kind.name())) {
+                begin(client, times -> times.retire(kind, Instant.now()));
+                return;
+            }
+        }
+        throw new RefusedException("INVALIDARG kind must be continuous, address or dir");
+    }
+
+    private static Duration duration(Arguments request, int index, String name) {
+        return Duration.ofMillis(CutCommand.number(request, index, name, Integer.MAX_VALUE));
+    }
+
+    private static void begin(Client client, Update update) {
+        client.async().beginBlocking(() -> apply(client, update));
+    }
+
+    private static Runnable apply(Client client, Update update) {
+        try {
+            update.applyTo(new BackupTimes(Path.of(client.node().status().directory())));
+            return client::replyOk;
+        } catch (IOException e) {
+            String problem = "ERR cannot record the time of the backup: " + e.getMessage();
+            return () -> client.connection().replyError(problem);
+        }
+    }
+}

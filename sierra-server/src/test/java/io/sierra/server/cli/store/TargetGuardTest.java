@@ -1,0 +1,137 @@
+package io.sierra.server.cli.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.server.cli.CommandLineResult;
+import io.sierra.server.testing.RealCluster;
+import io.sierra.server.testing.RealServer;
+import io.sierra.server.testing.RespClient;
+import io.sierra.storage.StoreOptions;
+import io.sierra.storage.backup.internal.BackupKind;
+import io.sierra.storage.backup.internal.BackupTimes;
+import io.sierra.testing.IntegrationTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests which stores may write to the targets of an original store. */
+@IntegrationTest
+final class TargetGuardTest {
+    private static final String DRILL = "restored with --drill";
+
+    @TempDir private Path home;
+
+    @BeforeEach
+    void backUpTheOriginal() throws IOException {
+        try (RealServer server = start("live");
+                RespClient client = new RespClient(server.address())) {
+            succeed("backup log --take-over" + at(server));
+            client.call("EAPPEND", "order-1", "Placed");
+            succeed("backup log" + at(server));
+            succeed("backup single" + at(server));
+            succeed("backup files --dir live");
+        }
+    }
+
+    @Test
+    void drill_writesOnlyToItsOwnTarget_untilItsMarkerIsDeleted() throws IOException {
+        assertThat(succeed("restore files --dir copy --drill")).doesNotContain("--take-over");
+
+        assertThat(fail("backup files --dir copy")).contains(DRILL);
+        try (RealServer copy = start("copy")) {
+            assertThat(fail("backup single" + at(copy))).contains(DRILL);
+            assertThat(fail("backup log --take-over --follow" + at(copy))).contains(DRILL);
+        }
+        succeed("backup own --dir copy");
+        succeed("backup own --dir copy");
+        succeed("restore own --dir second --drill");
+        assertThat(fail("backup own --dir second")).contains(DRILL);
+
+        Files.delete(home.resolve("copy/drill"));
+        succeed("backup files --dir copy");
+    }
+
+    @Test
+    void restoredCluster_takesOverThroughAnyNode_unlessItIsADrill() throws Exception {
+        try (RealCluster cluster = new RealCluster(home.resolve("cluster"), 2, 2)) {
+            succeed("restore log --drill --dir " + cluster.data(0));
+            cluster.store =
+                    StoreOptions.defaults().withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
+            cluster.startAll();
+            assertThat(fail("backup log --take-over --address " + cluster.address(1)))
+                    .contains(DRILL);
+
+            Files.delete(cluster.data(0).resolve("drill"));
+            String takeover = " --take-over --address " + cluster.address(0);
+            assertThat(succeed("backup log" + takeover)).doesNotContain("unrelated");
+            assertThat(succeed("backup single" + takeover)).doesNotContain("unrelated");
+        }
+    }
+
+    @Test
+    void unrelatedStore_needsEvents_andLeavesTheEarlierHistoryRestorable() throws IOException {
+        try (RealServer other = start("other");
+                RespClient client = new RespClient(other.address())) {
+            assertThat(client.call("ACL", "SETUSER", "admin", "on", ">secret", "~*", "+@all"))
+                    .isEqualTo("+OK\r\n");
+            assertThat(fail("backup log --take-over" + at(other))).contains("has no events");
+            assertThat(fail("backup single --take-over" + at(other))).contains("has no events");
+
+            client.call("EAPPEND", "order-1", "Other");
+            for (String target : new String[] {"log", "single"}) {
+                String takeover = "backup " + target + " --take-over" + at(other);
+                String restore =
+                        succeed(takeover)
+                                .replaceAll(
+                                        "(?s).*unrelated.*sierradb (restore .*)DIRECTORY.*", "$1");
+                assertThat(succeed(restore + "earlier-" + target)).contains(": 1 events");
+                assertThat(succeed(takeover)).doesNotContain("unrelated");
+            }
+        }
+    }
+
+    @Test
+    void adviceOfRestore_resumesBothBackups_andEachReportsItsKind() throws IOException {
+        assertThat(succeed("restore log --dir new"))
+                .contains("backup log --address HOST:PORT --take-over", "need an empty target");
+        BackupTimes times = new BackupTimes(home.resolve("new"));
+
+        try (RealServer server = start("new")) {
+            assertThat(succeed("backup log --take-over" + at(server))).doesNotContain("unrelated");
+            assertThat(fail("backup single" + at(server))).contains("move these backups away");
+        }
+        assertThat(fail("backup files --dir new")).contains("move these backups away");
+        assertThat(times.last(BackupKind.CONTINUOUS)).isPresent();
+        assertThat(times.last(BackupKind.DIR)).isEmpty();
+
+        Files.move(home.resolve("files"), home.resolve("old"));
+        succeed("backup files --dir new");
+        assertThat(times.last(BackupKind.DIR)).isPresent();
+        assertThat(times.last(BackupKind.ADDRESS)).isEmpty();
+    }
+
+    private RealServer start(String directory) throws IOException {
+        return RealServer.withSmallSegmentsIn(home.resolve(directory));
+    }
+
+    private static String at(RealServer server) {
+        return " --address 127.0.0.1:" + server.address().getPort();
+    }
+
+    private String succeed(String line) {
+        return run(line, 0);
+    }
+
+    private String fail(String line) {
+        return run(line, 1);
+    }
+
+    private String run(String line, int exitCode) {
+        CommandLineResult result = CommandLineResult.of(home, line.split(" ", -1));
+        assertThat(result.exitCode()).as("%s: %s", line, result.err()).isEqualTo(exitCode);
+        return result.out() + result.err();
+    }
+}
