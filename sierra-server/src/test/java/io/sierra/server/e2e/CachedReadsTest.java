@@ -84,6 +84,7 @@ final class CachedReadsTest {
                         new String[] {"ESCAN", "größe", "-", "+"},
                         new String[] {"XRANGE", "größe", "-", "+"},
                         new String[] {"ESVER", "größe"},
+                        new String[] {"ESLIFE", "größe"},
                         new String[] {"EGET", id});
         List<String> replies = new ArrayList<>();
         for (String[] read : reads) {
@@ -115,6 +116,45 @@ final class CachedReadsTest {
 
         assertThat(client.call("INFO", "stats"))
                 .contains("read_cache_hits:2\r\n", "read_cache_misses:2\r\n");
+    }
+
+    @Test
+    void cachesAStreamWhoseGenerationIsReadBeforeEachScan() throws IOException {
+        append("s", "first");
+        append("s", "second");
+
+        for (int i = 0; i < 2; i++) {
+            client.call("ESVER", "s");
+            client.call("ESLIFE", "s");
+            client.call("ESCAN", "s", "-", "+");
+        }
+
+        assertThat(client.call("INFO", "stats")).contains("read_cache_hits:3\r\n");
+    }
+
+    @Test
+    void reportsTrimsAndDeletionsOfACachedStream() throws IOException {
+        append("s", "first");
+        append("s", "second");
+        assertThat(cachedGeneration()).contains("begins\r\n:0", "first_version\r\n:0");
+
+        client.call("ETRIM", "s", "BEFORE", "1");
+        assertThat(cachedGeneration()).contains("begins\r\n:0", "first_version\r\n:1");
+
+        client.call("ETRIM", "s", "ALL");
+        assertThat(cachedGeneration())
+                .contains("begins\r\n:2")
+                .doesNotContain("first_version\r\n:");
+
+        append("s", "third");
+        assertThat(cachedGeneration()).contains("begins\r\n:2", "first_version\r\n:2");
+    }
+
+    private String cachedGeneration() throws IOException {
+        String generation = warm("ESLIFE", "s");
+        warm("ESCAN", "s", "-", "+");
+        assertThat(warm("ESLIFE", "s")).isEqualTo(generation);
+        return generation;
     }
 
     @Test

@@ -321,8 +321,12 @@ public final class BucketReader {
                             ? range.upTo(
                                     lastVersionUpTo(stream.key(), range.last(), new FoundEvent()))
                             : range;
+            // A lookup of the first event would fail to fill the cache, and delay the next attempt.
             CacheFill fill =
-                    cache.fillForScan(partitionId, streamId, partitionKey, range, watermark);
+                    count == 1
+                            ? null
+                            : cache.fillForScan(
+                                    partitionId, streamId, partitionKey, range, watermark);
             EventScanner scanner =
                     new StreamScanner(
                             index,

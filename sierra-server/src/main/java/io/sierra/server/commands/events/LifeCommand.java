@@ -16,6 +16,7 @@ import io.sierra.storage.Features;
 import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@code ESLIFE <stream_id> [PARTITION_KEY <uuid>] [WITH TRIMMED]}: returns the version at which
@@ -56,6 +57,16 @@ public final class LifeCommand implements ServerCommand {
         @Override
         public boolean isPage() {
             return false;
+        }
+
+        @Override
+        public boolean isCacheable() {
+            return true;
+        }
+
+        @Override
+        public @Nullable EventReader cachedIn(Node node, long watermark) {
+            return node.reader().cached(streamId, key, watermark);
         }
 
         @Override
