@@ -1,5 +1,6 @@
 package io.sierra.server.access;
 
+import io.sierra.storage.io.internal.FileOwnership;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -29,6 +30,7 @@ final class PrivateFileWriter {
             if (isPosix && Files.exists(target)) {
                 Files.setPosixFilePermissions(written, Files.getPosixFilePermissions(target));
             }
+            FileOwnership.assign(written);
             Files.move(written, target, StandardCopyOption.REPLACE_EXISTING);
         } finally {
             Files.deleteIfExists(written);

@@ -6,14 +6,12 @@ import io.sierra.cluster.transport.ClusterKeys;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.tool.ToolCommand;
 import io.sierra.server.config.Host;
-import io.sierra.server.config.SettingsException;
-import io.sierra.server.config.SettingsLoader;
+import io.sierra.server.config.internal.LocalDataOwner;
 import io.sierra.storage.io.internal.FileOwnership;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -48,24 +46,13 @@ final class ClusterKeysCommand extends ToolCommand {
             throw new CommandFailedException("directory " + directory + " does not exist");
         }
         ClusterKeys.create(target);
-        assignOwner(target);
+        LocalDataOwner.useForNewFiles(Host.current(), /* configFile= */ null);
+        FileOwnership.assign(target);
         out().printf(
                         "created %s: copy this file to all nodes and set cluster.keys to its"
                                 + " path%n",
                         target);
         out().flush();
         return 0;
-    }
-
-    private static void assignOwner(Path keys) {
-        try {
-            FileOwnership.useDataDirectory(
-                    SettingsLoader.loadConfig(Host.current(), null, Map.of())
-                            .settings()
-                            .directory());
-        } catch (SettingsException _) {
-            // Keys may be created before the settings are complete.
-        }
-        FileOwnership.assign(keys);
     }
 }

@@ -134,6 +134,7 @@ final class BackupCommand extends StoreCommand {
 
     @Override
     public Integer call() throws IOException, SettingsException {
+        useLocalDataOwner();
         if (verify && (keep != null || address != null || hasDirOption() || skipChecksums)) {
             throw wrongUsage(
                     "--verify checks existing backups, and cannot be combined with --dir,"

@@ -5,6 +5,7 @@ import io.sierra.server.cli.tool.ToolCommand;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
 import io.sierra.server.config.SettingsLoader;
+import io.sierra.server.config.internal.LocalDataOwner;
 import io.sierra.server.config.internal.ServerConfig;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.internal.FileOwnership;
@@ -58,6 +59,11 @@ public abstract class StoreCommand extends ToolCommand {
         err().flush();
         FileOwnership.useDataDirectory(loaded.settings().directory());
         return loaded;
+    }
+
+    /** Selects the owner of new files, for a command that works without the settings. */
+    final void useLocalDataOwner() {
+        LocalDataOwner.useForNewFiles(host, configFile);
     }
 
     final StoreFiles openStore() throws IOException, SettingsException {
