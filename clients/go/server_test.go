@@ -156,6 +156,14 @@ func TestServerRacingRequestsAreStoredOnce(t *testing.T) {
 		fmt.Sprintf(`{"fingerprint":null,"result":"paid","versions":{%q:1,%q:2}}`, f.stream, f.other))
 }
 
+func TestServerEraseIncludesTheSnapshots(t *testing.T) {
+	f := newFixture(t)
+	f.fill(1)
+	f.call("EAPPEND", f.stream+"~", "Snapshot", "{}")
+	equal(t, must(f.Erase(f.ctx, f.stream)), 1)
+	equal(t, must(f.Read(f.ctx, f.stream+"~"))[0].Name, erasedEventName)
+}
+
 func TestServerReceipts(t *testing.T) {
 	f := newFixture(t)
 	execute := func(key, fingerprint string) error {

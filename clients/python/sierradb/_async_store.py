@@ -63,7 +63,7 @@ class AsyncStore(BaseStore):
         return await _reads.read(self._new_call(), [Range.of(stream) for stream in streams])
 
     async def erase(self, stream: str) -> int:
-        """Permanently erases the payloads and metadata of a stream's events, and returns the number of events."""
+        """Permanently erases the contents of a stream's events and snapshots, and returns the number of events."""
         return await _writes.erase(self._new_call(), stream)
 
     async def decide(

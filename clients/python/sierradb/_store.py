@@ -71,7 +71,7 @@ class Store(BaseStore):
         return run(_reads.read(self._new_call(), [Range.of(stream) for stream in streams]))
 
     def erase(self, stream: str) -> int:
-        """Permanently erases the payloads and metadata of a stream's events, and returns the number of events."""
+        """Permanently erases the contents of a stream's events and snapshots, and returns the number of events."""
         return run(_writes.erase(self._new_call(), stream))
 
     def decide(self, decision: Callable[Concatenate[Transaction, P], T], /, *args: P.args, **kwargs: P.kwargs) -> T:

@@ -99,6 +99,13 @@ def test_erased_contents_are_not_reused_after_a_conflict(store, stream):
     assert store.decide(decision) == [None, 1]
 
 
+def test_erase_includes_the_snapshots(store, stream):
+    store.append(stream, EVENT)
+    store.append(stream + "~", EVENT)
+    assert store.erase(stream) == 1
+    assert [event.name for event in store.read(stream + "~")] == ["$erased"]
+
+
 def test_life_of_a_receipt(connect, url, command, stream):
     store = connect(url)
     key = stream + "request"

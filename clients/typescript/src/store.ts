@@ -156,7 +156,7 @@ export class Store<E extends NewEvent = NewEvent> {
     });
   }
 
-  /** Permanently erases the payloads and metadata of a stream. Returns the number of events. */
+  /** Permanently erases a stream's contents and snapshots. Returns the number of events. */
   async erase(stream: string, options: CallOptions = {}): Promise<number> {
     const command = ["EERASE", String(stream), "-", "+", "EVENT_ID", randomUUID()];
     const reply = await this.withCall(options, (call) => call.write(command));

@@ -130,6 +130,13 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     assert.deepEqual(seen, [[0, 1], [1, 2], []]);
   });
 
+  test("erase includes the snapshots", async () => {
+    await fill(1);
+    await send("EAPPEND", `${stream}~`, "Snapshot", "{}");
+    assert.equal(await store.erase(stream), 1);
+    assert.equal((await store.read(`${stream}~`))[0].name, "$erased");
+  });
+
   test("a further attempt sees an erasure", async () => {
     await fill(2);
     const names = await store.decide(async (tx) => {

@@ -170,6 +170,7 @@ public final class SierraClient implements AutoCloseable {
                         StreamCheckpointStore.lastErasableVersion(checkpointStreams(), stream));
         Erased erased = eraser.erase(stream, firstVersion, last);
         if (SnapshotStore.supports(stream)) {
+            // The server omits the snapshots for a partial range, and before release 0.8.0.
             var unused = eraser.erase(stream + SnapshotStore.SUFFIX, 0, Long.MAX_VALUE);
         }
         return erased;

@@ -29,6 +29,7 @@ import io.sierra.storage.internal.BulkWriteGate;
 import io.sierra.storage.internal.CompressionStatus;
 import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.internal.ReadCacheBudget;
+import io.sierra.storage.internal.SnapshotStreamNaming;
 import io.sierra.storage.internal.TombstoneBudget;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
@@ -615,7 +616,8 @@ public final class EventStore implements AutoCloseable {
      * Permanently erases the metadata and payload of a stream's events. When this method returns,
      * readers see the events at their positions, but empty and renamed. Compaction removes the
      * bytes after {@link StoreOptions#eraseDelayMillis}, once an append or {@link #eraseWhatIsDue}
-     * has started the bucket threads.
+     * has started the bucket threads. The range from 0 to {@link Long#MAX_VALUE} also erases the
+     * stream's snapshots.
      *
      * @param firstVersion inclusive
      * @param lastVersion inclusive; events that are appended later are not affected
@@ -624,6 +626,17 @@ public final class EventStore implements AutoCloseable {
      */
     public long erase(StreamId streamId, long firstVersion, long lastVersion) throws IOException {
         PartitionKey key = partitionKeyOf(streamId);
+        long events = erase(streamId, key, firstVersion, lastVersion, "erased");
+        StreamId snapshots = SnapshotStreamNaming.erasedWith(streamId, firstVersion, lastVersion);
+        if (snapshots != null) {
+            var _ = erase(snapshots, key, firstVersion, lastVersion, "erased from " + snapshots);
+        }
+        return events;
+    }
+
+    private long erase(
+            StreamId streamId, PartitionKey key, long firstVersion, long lastVersion, String effect)
+            throws IOException {
         int partitionId = partitioning.partitionOf(key);
         requireOnline(partitionId);
         return appendTombstone(
@@ -638,7 +651,7 @@ public final class EventStore implements AutoCloseable {
                                 lastVersion,
                                 /* id= */ null,
                                 /* user= */ null),
-                "erased");
+                effect);
     }
 
     /**

@@ -103,13 +103,7 @@ final class MemoryConnection {
             }
             case "EERASE" -> erase(words, out);
             case "ETRIM" -> trim(words, out);
-            case "EERASED" -> {
-                String stream = words.hasNext() ? words.next("stream") : null;
-                long waiting = store.call(() -> store.pendingErasures(stream));
-                out.array(1).map(5).simple("node").number(0).simple("waiting").number(waiting);
-                out.simple("segments_left").number(0).simple("oldest").nothing();
-                out.simple("waits_for").bulk("");
-            }
+            case "EERASED" -> reportErasures(words, out);
             case "EPSUB", "ESUB" ->
                     subscribe(MemorySubscription.of(command, words, store, this), out);
             case "EFEED" -> new MemoryFeedCommand(words, store).answer(out);
@@ -213,6 +207,20 @@ final class MemoryConnection {
         long first = words.skipIf("-") ? 0 : words.number("first version (- or number)");
         long last = words.skipIf("+") ? Long.MAX_VALUE : words.number("last version (+ or number)");
         delete(stream, words, out, (key, id) -> store.erase(stream, key, first, last, id));
+    }
+
+    /** Executes {@code EERASED [stream]}. */
+    private void reportErasures(ArgumentParser words, ReplyBuilder out) throws CommandException {
+        String stream = words.hasNext() ? words.next("stream") : null;
+        long waiting = store.call(() -> store.pendingErasures(stream));
+        out.array(1).map(stream == null ? 5 : 6);
+        out.simple("node").number(0).simple("waiting").number(waiting);
+        out.simple("segments_left").number(0).simple("oldest").nothing();
+        out.simple("waits_for").bulk("");
+        if (stream != null) {
+            boolean remain = store.call(() -> store.hasReadableSnapshots(stream));
+            out.simple("snapshots_remain").number(remain ? 1 : 0);
+        }
     }
 
     /** Executes {@code ETRIM stream KEEP n|BEFORE version|ALL [options]}. */

@@ -5,6 +5,7 @@ import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.internal.TrimVersionCheck;
 import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
@@ -319,6 +320,21 @@ class MemoryStore {
         if (earlier != null) {
             return earlier;
         }
+        MemoryTombstone erasure = eraseRange(stream, key, firstVersion, lastVersion, id);
+        String snapshots = stream + "~";
+        if (erasure != null
+                && firstVersion == 0
+                && lastVersion == Long.MAX_VALUE
+                && SystemStreamKind.of(stream) == null
+                && lastVersion(snapshots, key) >= 0) {
+            var unused = eraseRange(snapshots, key, firstVersion, lastVersion, UUID.randomUUID());
+        }
+        return erasure;
+    }
+
+    private @Nullable MemoryTombstone eraseRange(
+            String stream, PartitionKey key, long firstVersion, long lastVersion, UUID id)
+            throws CommandException {
         List<MemoryEvent> all = stream(stream, key);
         boolean hasCheckpoints = hasCheckpoints(all);
         long end = log(stream, key).end() - (hasCheckpoints ? 1 : 0);
@@ -498,9 +514,22 @@ class MemoryStore {
     long pendingErasures(@Nullable String stream) {
         long end = nowMillis() - ERASE_MILLIS;
         return erasures.values().stream()
-                .filter(erasure -> stream == null || erasure.stream().equals(stream))
+                .filter(erasure ->
+                        stream == null
+                                || erasure.stream().equals(stream)
+                                || erasure.stream().equals(stream + "~"))
                 .filter(erasure -> erasure.tombstone().timestampMillis() > end)
                 .count();
+    }
+
+    /** Returns true if a stream with this id has a snapshot that is not erased. */
+    boolean hasReadableSnapshots(String stream) throws CommandException {
+        PartitionKey defaultKey = keyOf(stream, /* named= */ null);
+        return IntStream.range(0, partitions.size())
+                .mapToObj(id -> keys.getOrDefault(new PartitionScoped<>(id, stream), defaultKey))
+                .distinct()
+                .flatMap(key -> stream(stream + "~", key).stream())
+                .anyMatch(snapshot -> snapshot.formerName() == null);
     }
 
     /** Returns the last version assigned in a stream, or -1. */

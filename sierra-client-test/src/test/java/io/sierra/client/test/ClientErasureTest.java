@@ -20,6 +20,7 @@ import io.sierra.client.RefusedException;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
+import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
@@ -239,6 +240,26 @@ class ClientErasureTest {
             }
             assertThat(text(next(stored))).isEqualTo("{\"open\":14,\"events\":5}");
         }
+    }
+
+    @Test
+    void eraseCommand_includesSnapshots_onlyForTheWholeStream() throws IOException {
+        String tagged = "{" + stream + "}";
+        orders.append(tagged, ExpectedVersion.any(), PLACED);
+        orders.append(tagged + "~", ExpectedVersion.any(), PLACED);
+
+        client.command("EERASE", tagged, 0, 0).join();
+        assertThat(progressOf(tagged, "snapshots_remain")).isOne();
+        client.command("EERASE", tagged, "-", "+").join();
+
+        assertThat(orders.read(tagged + "~")).isEmpty();
+        assertThat(progressOf(tagged, "snapshots_remain")).isZero();
+        assertThat(progressOf(tagged, "waiting")).isEqualTo(3);
+    }
+
+    private long progressOf(String id, String field) throws IOException {
+        var nodes = (RespValue.Array) client.command("EERASED", id).join();
+        return nodes.elements().get(0).asDictionary().number(field);
     }
 
     @Test

@@ -24,7 +24,7 @@ import java.util.Set;
  *       8 a stored agreement on the version; ordinary streams with the prefix of deadlines
  *       9 rejected events, filter rollbacks and several prefixes in the state of consumer groups
  *      10 the state of a consumer group as a snapshot and changes; replication of accepted losses
- *      11 released events in consumer groups
+ *      11 released events in consumer groups; a stream's erasure progress includes its snapshots
  * </pre>
  *
  * <p>A message or replicated record newer than version 1 must wait until {@link
@@ -106,6 +106,9 @@ public record Protocol(int newest, int oldest) {
 
     /** First version that tells the released events of a consumer group from failed events. */
     static final int WITH_RELEASED_EVENTS = 11;
+
+    /** First version in which the erasure progress of a stream includes its snapshots. */
+    @Internal public static final int WITH_SNAPSHOT_PROGRESS = 11;
 
     /** The range that this release supports. */
     public static final Protocol OWN = new Protocol(11, 1);

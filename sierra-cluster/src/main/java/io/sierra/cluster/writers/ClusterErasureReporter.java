@@ -2,6 +2,7 @@ package io.sierra.cluster.writers;
 
 import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeErasures;
+import io.sierra.cluster.membership.Protocol;
 import io.sierra.cluster.remote.FormerReplicas;
 import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.protocol.id.StreamId;
@@ -9,6 +10,7 @@ import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.Features;
 import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.internal.SnapshotStreamNaming;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,6 +21,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.IntFunction;
+import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +37,7 @@ public final class ClusterErasureReporter {
     private final FormerReplicas formerReplicas;
     private final IntFunction<CompletableFuture<Long>> latestEnd;
     private final IntFunction<@Nullable String> stall;
+    private final IntSupplier commonProtocol;
 
     /** Last thread started by {@link #followLeftCopies}; only that method's caller uses it. */
     private @Nullable Thread fetchThread;
@@ -48,12 +52,14 @@ public final class ClusterErasureReporter {
             EventStore store,
             RemotePartitions remote,
             IntFunction<CompletableFuture<Long>> latestEnd,
-            IntFunction<@Nullable String> stall) {
+            IntFunction<@Nullable String> stall,
+            IntSupplier commonProtocol) {
         this.store = store;
         this.remote = remote;
         this.formerReplicas = new FormerReplicas(store, remote);
         this.latestEnd = latestEnd;
         this.stall = stall;
+        this.commonProtocol = commonProtocol;
         remote.answerErasuresBy(this::localStatus);
     }
 
@@ -76,14 +82,24 @@ public final class ClusterErasureReporter {
         List<NodeErasures> all = new ArrayList<>();
         for (int node : nodes) {
             try {
-                all.add(
-                        new NodeErasures(
-                                node, remote.erasuresOn(node, ends, streamId), /* problem= */ ""));
+                all.add(new NodeErasures(node, statusOf(node, ends, streamId), /* problem= */ ""));
             } catch (IOException e) {
                 all.add(NodeErasures.unknown(node, e));
             }
         }
         return all;
+    }
+
+    /** Asks separately about the snapshots if the node may run a release that omits them. */
+    private EraseStatus statusOf(int node, List<Long> ends, @Nullable StreamId streamId)
+            throws IOException {
+        EraseStatus status = remote.erasuresOn(node, ends, streamId);
+        StreamId snapshots = streamId == null ? null : SnapshotStreamNaming.of(streamId);
+        return status.waiting() == 0
+                        && snapshots != null
+                        && commonProtocol.getAsInt() < Protocol.WITH_SNAPSHOT_PROGRESS
+                ? remote.erasuresOn(node, ends, snapshots)
+                : status;
     }
 
     private IntStream partitions() {

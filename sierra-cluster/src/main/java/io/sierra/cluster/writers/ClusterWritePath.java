@@ -195,7 +195,9 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                         transport::send,
                         this::nodesThatAreUp,
                         readIndex::find);
-        this.erasures = new ClusterErasureReporter(store, remote, readIndex::find, this::stallOf);
+        this.erasures =
+                new ClusterErasureReporter(
+                        store, remote, readIndex::find, this::stallOf, () -> nodes().protocol());
         this.barrier = new ReadBarrier(remote, visibility);
         this.heartbeats =
                 new HeartbeatMonitor(Terms.MAX_NODES, this::sendHeartbeat, replicas::onNodeGone);

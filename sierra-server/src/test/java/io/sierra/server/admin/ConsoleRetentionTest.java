@@ -90,7 +90,7 @@ final class ConsoleRetentionTest {
         browser.await(".pane:first-child .row[aria-current]", "3 events");
 
         browser.click(".timeline .erase");
-        browser.await("dialog", "Permanently erase 3 events?");
+        browser.await("dialog", "which now has 3 events");
         browser.click("dialog button[type=button]");
         browser.click(".timeline .trim");
         browser.await("dialog", "No events will be deleted.");

@@ -49,6 +49,10 @@ final class ConsoleServer implements AutoCloseable {
         return "http://127.0.0.1:" + admin.localAddress().getPort() + "/";
     }
 
+    String address() {
+        return "127.0.0.1:" + server.localAddress().getPort();
+    }
+
     RespClient client() throws IOException {
         return new RespClient(server.localAddress());
     }

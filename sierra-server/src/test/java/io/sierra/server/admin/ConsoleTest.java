@@ -3,6 +3,7 @@ package io.sierra.server.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.info.InfoReport;
 import io.sierra.server.info.ServerFacts;
@@ -424,7 +425,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void erasingAStream_sparesEventsAppendedAfterTheDialogOpened() throws IOException {
+    void erasingAStream_includesEventsAppendedBeforeTheConfirmation() throws IOException {
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "erase-all", "Named", "PAYLOAD", "Ann");
             client.call("EAPPEND", "erase-all", "Named", "PAYLOAD", "Bob");
@@ -433,17 +434,48 @@ final class ConsoleTest {
             browser.await(".timeline .erase:not([hidden])", "Erase");
 
             browser.click(".timeline .erase");
-            browser.await("dialog", "Permanently erase 2 events?");
+            browser.await("dialog", "Permanently erase the whole stream?");
             client.call("EAPPEND", "erase-all", "Named", "PAYLOAD", "Cleo");
         }
-        assertThat(browser.textOf("dialog")).contains("erase-all, versions 0 to 1, will be erased");
+        assertThat(browser.textOf("dialog"))
+                .contains(
+                        "erase-all, which now has 2 events",
+                        "events that arrive before you confirm");
         browser.type("dialog input", "erase-all");
         browser.click("dialog button.main");
 
-        browser.await(".timeline .rows", "Cleo");
-        assertThat(browser.textOf(".timeline .rows")).doesNotContain("Ann", "Bob");
+        browser.await(".timeline .row.erased code", "erased");
+        try (RespClient client = server.client()) {
+            client.call("EAPPEND", "erase-all", "Named", "PAYLOAD", "Dora");
+        }
+        assertThat(browser.textOf(".timeline .rows")).doesNotContain("Ann", "Bob", "Cleo");
         browser.click(".timeline a[href*='state']");
         browser.await(".state .said", "1 event in");
+    }
+
+    @Test
+    void erasingAStream_warnsIfSnapshotsRemain(@TempDir Path directory) throws IOException {
+        AccessOptions access = new AccessOptions("open sesame", null, null, true);
+        try (ConsoleServer protectedServer = new ConsoleServer(directory, access);
+                RespClient client = protectedServer.client()) {
+            client.call("AUTH", "open sesame");
+            String key = StreamId.of("user-1").defaultPartitionKey().toString();
+            client.call("EMAPPEND", key, "user-1", "Named", "user-1~", "Snapshot");
+            client.call("ACL", "SETUSER", "clerk", "on", ">secret", "%R~*", "~user-1", "+@all");
+            browser.open(protectedServer.page() + "#/streams/user-1");
+            browser.await("h1", "Log in");
+            browser.type("input[name=user]", "clerk");
+            browser.type("input[type=password]", "secret");
+            browser.click(".login button");
+            browser.await(".timeline .erase:not([hidden])", "Erase");
+
+            browser.click(".timeline .erase");
+            browser.await("dialog", "the whole stream");
+            browser.type("dialog input", "user-1");
+            browser.click("dialog button.main");
+
+            browser.await("dialog .problem", "snapshots remain");
+        }
     }
 
     @Test

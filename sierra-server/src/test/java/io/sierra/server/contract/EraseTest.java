@@ -11,14 +11,17 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @IntegrationTest
 class EraseTest extends AbstractServerTest<RealServer> {
     private static final String ID = "0190a000-0000-7000-8000-000000000001";
+    private static final String KEY = " PARTITION_KEY " + StreamId.of("客户-1").defaultPartitionKey();
 
     @Override
     protected RealServer newServer() throws IOException {
@@ -68,6 +71,84 @@ class EraseTest extends AbstractServerTest<RealServer> {
         assertThat(call("EERASE 客户-1 - + EVENT_ID " + ID)).isEqualTo(first);
         assertThat(call("ESCAN 客户-1 3 3").events().getFirst().get("payload").text())
                 .isEqualTo("Bea");
+    }
+
+    private void snapshot(String payload) throws IOException {
+        assertThat(call("EAPPEND 客户-1~ Snapshot " + payload + KEY).isError()).isFalse();
+    }
+
+    private List<String> snapshots() throws IOException {
+        return call("ESCAN 客户-1~ - +" + KEY).events().stream()
+                .map(event -> event.get("payload").text())
+                .toList();
+    }
+
+    private long progress(String stream, String field) throws IOException {
+        return call("EERASED " + stream).elements().getFirst().get(field).number();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"- +, '', 2, 0", "0 +, '', 2, 0", "1 +, state, 1, 1", "- 2, state, 1, 1"})
+    void snapshots_areErasedOnlyWithTheWholeStream(
+            String range, String left, int waiting, int remain) throws IOException {
+        snapshot("state");
+
+        assertThat(call("EERASE 客户-1 " + range).map()).hasSize(7);
+
+        assertThat(snapshots()).containsExactly(left);
+        assertThat(progress("客户-1", "waiting")).isEqualTo(waiting);
+        assertThat(progress("客户-1", "snapshots_remain")).isEqualTo(remain);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void retryWithSameId_doesNotEraseNewerSnapshots(boolean hadSnapshot) throws IOException {
+        if (hadSnapshot) {
+            snapshot("old");
+        }
+        RespReply first = call("EERASE 客户-1 - + EVENT_ID " + ID);
+        snapshot("new");
+
+        assertThat(call("EERASE 客户-1 - + EVENT_ID " + ID)).isEqualTo(first);
+
+        assertThat(snapshots()).endsWith("new").doesNotContain("old");
+        assertThat(progress("客户-1", "waiting")).isEqualTo(hadSnapshot ? 2 : 1);
+    }
+
+    /** A crash between the two tombstones leaves the same state as the first erasure here. */
+    @Test
+    void forbiddenSnapshots_areReported_andARetryCompletesTheErasure() throws IOException {
+        snapshot("old");
+        call("ACL SETUSER clerk on nopass ~客户-1 +@erase");
+        try (RespClient clerk = server.connect()) {
+            clerk.call("AUTH", "clerk", "any");
+            assertThat(clerk.callWithText("EERASE", "客户-1", "-", "+", "EVENT_ID", ID))
+                    .startsWith("*14");
+            assertThat(clerk.callWithText("EERASED", "客户-1"))
+                    .endsWith("snapshots_remain\r\n:1\r\n");
+            assertThat(clerk.call("EERASED", "other")).endsWith("snapshots_remain\r\n$-1\r\n");
+        }
+        snapshot("new");
+        assertThat(snapshots()).containsExactly("old", "new");
+
+        call("EERASE 客户-1 - + EVENT_ID " + ID);
+
+        assertThat(snapshots()).containsExactly("", "new");
+    }
+
+    @Test
+    void snapshots_belongToTheStreamWithTheirPartitionKey() throws IOException {
+        call("EAPPEND keyed Named" + KEY);
+        call("EAPPEND keyed~ Snapshot old" + KEY);
+        call("EAPPEND keyed~ Snapshot new" + KEY);
+        call("EAPPEND keyed~ Other unrelated");
+        call("EERASE keyed~ 1 1" + KEY);
+        assertThat(progress("keyed", "snapshots_remain")).isOne();
+
+        call("EERASE keyed - +" + KEY);
+
+        assertThat(progress("keyed", "snapshots_remain")).isZero();
+        assertThat(call("ESCAN keyed~ - +").toString()).contains("unrelated");
     }
 
     /** Without its latest checkpoint, a processor or group would reprocess every event. */

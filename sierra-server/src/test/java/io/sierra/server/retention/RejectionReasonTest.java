@@ -108,6 +108,17 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    void deletion_removesTheReasonsOfSnapshots() throws Exception {
+        park("{a}~", "{a}kept~");
+        calls.ok("EAPPEND {a} Noted");
+
+        calls.ok("ETRIM {a} ALL");
+
+        assertThat(log()).containsOnlyOnce("secret");
+        assertThat(reasonsInFiles("{a}~", "{a}kept~")).containsOnly("{a}kept~");
+    }
+
+    @Test
     void trim_removesOnlyTheReasonsOfTrimmedEvents() throws Exception {
         calls.ok("EAPPEND kept Noted");
         park("kept", "trimmed", "twice");
@@ -126,12 +137,14 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
 
     @Test
     void retentionByAge_removesTheReasonsOfExpiredEvents() throws Exception {
-        park("t-1");
+        park("t-1", "t-{a}", "t-{a}~");
         calls.ok("EGROUP g FROM LATEST");
         calls.ok("ERETAIN t-* DAYS 1");
         calls.endDay("t-1", clock, server.node());
         RetentionTestClient.passDays(1, clock, server.node());
         calls.awaitFirst("t-1", -1);
+        calls.awaitFirst("t-{a}", -1);
+        calls.awaitFirst("t-{a}~", -1);
 
         assertThat(log()).doesNotContain("secret");
     }

@@ -404,10 +404,12 @@ final class DeadlineWriter {
             return;
         }
         boolean isPartialTrim = cause.expiry() != null && !cause.endsLife();
-        if (!isPartialTrim && Deadline.isAllowedOn(cause.streamId())) {
-            removeDeadlines(cause, append, leader);
+        for (Erasure ofStream : cause.byStream()) {
+            if (!isPartialTrim && Deadline.isAllowedOn(ofStream.streamId())) {
+                removeDeadlines(ofStream, append, leader);
+            }
+            removeReasons(ofStream, isPartialTrim, append, leader);
         }
-        removeReasons(cause, isPartialTrim, append, leader);
     }
 
     /** Keeps a pending deadline if only earlier events are erased. */

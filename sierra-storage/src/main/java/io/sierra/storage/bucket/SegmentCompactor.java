@@ -17,6 +17,7 @@ import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.internal.BulkWriteGate;
 import io.sierra.storage.internal.BulkWriteRule.Decision;
+import io.sierra.storage.internal.SnapshotStreamNaming;
 import io.sierra.storage.internal.TombstoneBudget;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.read.BucketReader;
@@ -498,13 +499,17 @@ final class SegmentCompactor implements AutoCloseable {
     }
 
     /**
-     * Returns the progress for one stream's tombstones, or for all if the stream is null. The total
-     * omits the server's own cleanup, unless compaction is blocked.
+     * Returns the progress for the tombstones of one stream and its snapshots, or for all if the
+     * stream is null. The total omits the server's own cleanup, unless compaction is blocked.
      */
     EraseStatus status(@Nullable StreamId streamId) {
+        StreamId snapshots = streamId == null ? null : SnapshotStreamNaming.of(streamId);
         List<Erasure> left =
                 waiting.all().stream()
-                        .filter(e -> streamId == null || e.isAbout(streamId))
+                        .filter(e ->
+                                streamId == null
+                                        || e.isAbout(streamId)
+                                        || e.streamId().equals(snapshots))
                         .toList();
         if (streamId == null && problem() == null && waiting.blockReasonOf(left) == null) {
             Set<StreamId> streams =
@@ -516,7 +521,12 @@ final class SegmentCompactor implements AutoCloseable {
                     streamId == null
                             ? ReasonRecord::isStream
                             : ReasonRecord.streamOf(streamId)::equals;
-            left = waiting.all().stream().filter(e -> isReason.test(e.streamId())).toList();
+            StreamId ofSnapshots = snapshots == null ? null : ReasonRecord.streamOf(snapshots);
+            left =
+                    waiting.all().stream()
+                            .filter(e ->
+                                    isReason.test(e.streamId()) || e.streamId().equals(ofSnapshots))
+                            .toList();
         }
         if (left.isEmpty()) {
             return EraseStatus.NOTHING;

@@ -1,14 +1,15 @@
 package io.sierra.storage.internal;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.storage.erase.Expiry;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The link between a stream and its snapshots. The snapshots of {@code order-1} are the events of
- * {@code order-1~} under the partition key of {@code order-1}. Deletion, retention policies,
- * restore, export and import treat both streams as one.
+ * {@code order-1~} under the partition key of {@code order-1}. Erasure, deletion, retention
+ * policies, restore, export and import treat both streams as one.
  */
 public final class SnapshotStreamNaming {
     /** Metadata field with the last stream version that a snapshot covers. */
@@ -29,6 +30,16 @@ public final class SnapshotStreamNaming {
         return stream.lengthBytes() < StreamId.MAX_LENGTH_BYTES
                 ? StreamId.of(stream + Expiry.SNAPSHOTS_SUFFIX)
                 : null;
+    }
+
+    /**
+     * Returns the snapshot stream that an erasure of these versions includes, or null. Only the
+     * erasure of a whole application stream includes snapshots.
+     */
+    public static @Nullable StreamId erasedWith(
+            StreamId stream, long firstVersion, long lastVersion) {
+        boolean isWhole = firstVersion == 0 && lastVersion == Long.MAX_VALUE;
+        return isWhole && SystemStreamKind.of(stream.toString()) == null ? of(stream) : null;
     }
 
     /** Returns the stream whose snapshots have this name, or null for any other name. */

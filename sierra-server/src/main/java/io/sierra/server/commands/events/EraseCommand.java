@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code EERASE <stream_id> <start> <end> [PARTITION_KEY <uuid>] [EVENT_ID <uuid>]}: permanently
- * erases the contents of a range of events.
+ * erases the contents of a range of events. The range {@code - +} includes the stream's snapshots.
  */
 public final class EraseCommand implements ServerCommand {
     @Override
@@ -57,6 +57,7 @@ public final class EraseCommand implements ServerCommand {
                                     && factory.coversDeadline(tombstone, reader, watermark));
                     return tombstone;
                 },
+                new SnapshotEraser(client.node(), client.access().account(), factory),
                 (stored, out) -> order.write(stored, erasesDeadline.get(), out));
     }
 

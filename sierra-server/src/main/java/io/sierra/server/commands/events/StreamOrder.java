@@ -26,6 +26,7 @@ import io.sierra.storage.read.internal.StreamTrimOperation;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,12 @@ public record StreamOrder(
     public interface Maker {
         @Nullable EraseOrder make(EventReader reader, int partitionId, long watermark, String user)
                 throws IOException;
+    }
+
+    /** A step that follows the commit of a tombstone, also in a retry. May block. */
+    interface FollowUp {
+        /** Returns a further tombstone of the same partition, or null if none is needed. */
+        @Nullable Stored store(Stored first, String user) throws IOException;
     }
 
     /** A committed tombstone. Its range is empty if it only ends the stream generation. */
@@ -79,9 +86,17 @@ public record StreamOrder(
     /** Returns the append request. {@code reply} receives null if no events were affected. */
     public Request request(
             Client client, Maker factory, BiConsumer<@Nullable Stored, RespWriter> reply) {
+        return request(client, factory, (_, _) -> null, reply);
+    }
+
+    Request request(
+            Client client,
+            Maker factory,
+            FollowUp followUp,
+            BiConsumer<@Nullable Stored, RespWriter> reply) {
         // A Follow request waits for earlier appends; store() catches up with the leader.
         return new Request.Follow(
-                List.of(streamId), IntStream::empty, () -> begin(client, factory, reply));
+                List.of(streamId), IntStream::empty, () -> begin(client, factory, followUp, reply));
     }
 
     /** Rejects a user who may not append to the stream. A null user is unrestricted. */
@@ -92,7 +107,10 @@ public record StreamOrder(
     }
 
     private void begin(
-            Client client, Maker factory, BiConsumer<@Nullable Stored, RespWriter> reply) {
+            Client client,
+            Maker factory,
+            FollowUp followUp,
+            BiConsumer<@Nullable Stored, RespWriter> reply) {
         requireRight(client.access().limits(), streamId);
         if (StreamTrimOperation.isReserved(streamId, key)) {
             throw systemStreamError();
@@ -103,9 +121,12 @@ public record StreamOrder(
                     try {
                         Stored stored = store(client.node(), user, factory);
                         if (stored != null) {
+                            Stored last =
+                                    Objects.requireNonNullElse(
+                                            followUp.store(stored, user), stored);
                             client.node()
                                     .awaitVisibleOnAllNodes(
-                                            stored.partitionId, stored.partitionSequence + 1);
+                                            last.partitionId, last.partitionSequence + 1);
                         }
                         if (stored != null && eventName.equals(Expiry.Trim.EVENT_NAME)) {
                             client.commands().streamGroups().dropTrimmed(streamId, key);

@@ -18,8 +18,8 @@ export class EraseButton {
     /**
      * Offers to erase events of a stream.
      *
-     * @param range null for none; {@code first} and {@code last} version, or without them all that
-     *     the stream has when somebody asks
+     * @param range null for none; {@code first} and {@code last} version, or without them the whole
+     *     stream, with its snapshots and trimmed events
      */
     async offer(range) {
         this.#range = range;
@@ -35,23 +35,32 @@ export class EraseButton {
         return this.#session.call('EERASE', stream, first, last, ...ofKey(key));
     }
 
+    /** A user who may not run EERASED gets no warning. */
+    async #leavesSnapshots(stream) {
+        const nodes = await this.#session.call('EERASED', stream).catch(() => []);
+        return nodes.some((node) => node.snapshots_remain > 0);
+    }
+
     async #ask() {
-        const {stream, key} = this.#range;
-        const life = this.#range.last === undefined ? await this.#session.call('ESLIFE', stream, ...ofKey(key)) : null;
-        const hasEvents = life?.first_version !== null;
-        const {first = life.first_version ?? 0, last = life.last_version ?? 0} = this.#range;
-        const events = hasEvents ? counted(Number(last) - first + 1, 'event') : 'deadlines';
+        const {stream, key, first = '-', last = '+'} = this.#range;
+        const isWhole = last === '+';
+        const subject = isWhole ? 'the whole stream' : countOf(first, last);
+        const scope = isWhole ? wholeStream(await this.#session.call('ESLIFE', stream, ...ofKey(key))) : versions(first, last);
         const typed = element('input', {autocomplete: 'off', spellcheck: 'false', autocapitalize: 'off', input: () => {
             erase.disabled = typed.value !== stream;
         }});
-        const erase = element('button', {class: 'main', disabled: true}, `Erase ${events}`);
+        const erase = element('button', {class: 'main', disabled: true}, `Erase ${subject}`);
         const said = element('div', {});
         const submit = async (event) => {
             event.preventDefault();
             erase.disabled = true;
             try {
                 await this.#erase({stream, key, first, last});
-                dialog.close();
+                if (isWhole && await this.#leavesSnapshots(stream)) {
+                    said.replaceChildren(failure(`The events are erased, but snapshots remain. Erase the stream again as a user who may append to ${stream}~.`));
+                } else {
+                    dialog.close();
+                }
                 this.#onErased();
             } catch (problem) {
                 said.replaceChildren(failure(problem));
@@ -60,11 +69,9 @@ export class EraseButton {
         };
         const dialog = element('dialog', {'aria-labelledby': 'erase-title', close: () => dialog.remove()},
             element('form', {class: 'column', submit},
-                element('h2', {id: 'erase-title'}, `Permanently erase ${events}?`),
-                hasEvents ? element('p', {}, 'The payload and metadata of ', element('strong', {}, element('bdi', {}, stream)), ', ',
-                    first === Number(last) ? `version ${first}` : `versions ${first} to ${last}`,
-                    ', will be erased and cannot be recovered. Timestamps, event names and versions are kept.')
-                    : element('p', {}, 'The stream has no events. Its deadlines, if any, will be canceled and erased.'),
+                element('h2', {id: 'erase-title'}, `Permanently erase ${subject}?`),
+                element('p', {}, 'The payload and metadata of ', element('strong', {}, element('bdi', {}, stream)),
+                    `, ${scope}, will be erased and cannot be recovered. Timestamps, event names and versions are kept.`),
                 field('Type the stream ID to confirm', typed), said,
                 element('span', {class: 'buttons'}, erase,
                     element('button', {type: 'button', click: () => dialog.close()}, 'Cancel'))));
@@ -72,6 +79,19 @@ export class EraseButton {
         dialog.showModal();
         typed.focus();
     }
+}
+
+function countOf(first, last) {
+    return counted(Number(last) - Number(first) + 1, 'event');
+}
+
+function versions(first, last) {
+    return first === last ? `version ${first}` : `versions ${first} to ${last}`;
+}
+
+/** Takes the reply to ESLIFE. */
+function wholeStream({first_version: first, last_version: last}) {
+    return `which now has ${first === null ? 'no events' : countOf(first, last)}, including its snapshots, its deadlines and any events that arrive before you confirm`;
 }
 
 function ofKey(key) {
