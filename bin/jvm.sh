@@ -39,21 +39,19 @@ use_english_system_errors() {
   export LANGUAGE
 }
 
-# Prints the user's flags for logging to standard output and error. The JVM reads these two variables before
-# jvm.options, which resets both outputs, so the flags must be repeated. Logging to a file is not affected.
+# Repeats the user's flags for logging to the console, because the JVM reads these two variables before jvm.options
+# resets that logging. The log goes to standard error, so that it cannot corrupt an export. Log files are not affected.
 console_log_flags() {
   for flag in ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}; do
     case $flag in
       *[\"\']*) flag=$(printf %s "$flag" | tr -d "\"'") ;;
     esac
     case $flag in
-      -Xlog:disable) echo -Xlog:all=off:stdout -Xlog:all=off:stderr ;;
-      -Xlog:*:*)
-        case ${flag#-Xlog:*:}: in
-          :* | stdout:* | stderr:*) echo "$flag" ;;
-        esac
-        ;;
-      -Xlog | -Xlog:* | -verbose | -verbose:*) echo "$flag" ;;
+      -Xlog:disable) echo -Xlog:all=off:stderr ;;
+      -Xlog:async*) ;;
+      -Xlog | -Xlog:*) echo "$flag" | awk -F : -v OFS=: '$3 == "" || $3 ~ /^std(out|err)$/ { $3 = "stderr"; print }' ;;
+      -verbose:gc) echo -Xlog:gc:stderr ;;
+      -verbose | -verbose:class) echo -Xlog:class+load,class+unload:stderr ;;
     esac
   done
 }

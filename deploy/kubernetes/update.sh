@@ -20,7 +20,7 @@ evict_pod() {
   case $error in
     *"(TooManyRequests)"* | *"(Conflict)"* | *"\"$pod\" not found"*) ;;
     *)
-      echo "cannot evict $pod: check that you may create pods/eviction, and that only one disruption budget selects the pod" >&2
+      echo "cannot evict $pod: repeat the script; if the error persists, check that you may create pods/eviction, and that only one disruption budget selects the pod" >&2
       exit 1
       ;;
   esac

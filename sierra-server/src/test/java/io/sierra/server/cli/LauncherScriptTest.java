@@ -170,12 +170,15 @@ final class LauncherScriptTest {
     @ValueSource(strings = {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"})
     void consoleLogFlags_areRepeatedAfterTheDefaults(String variable) throws Exception {
         build();
-        String flags = "-Xlog:gc* -verbose:class -Xlog:safepoint:stderr -Xlog:os::time";
+        String flags = "-Xlog:gc* -verbose:gc -Xlog:safepoint:stdout -Xlog:os::time";
         ProcessBuilder builder = launcher();
         builder.environment().put(variable, flags + " -Xlog:gc:file=gc.log::filecount=2");
 
         assertThat(start(builder).out)
-                .containsSubsequence("jvm.options", flags)
+                .containsSubsequence(
+                        "jvm.options",
+                        "-Xlog:gc*:stderr -Xlog:gc:stderr",
+                        "-Xlog:safepoint:stderr -Xlog:os:stderr:time")
                 .doesNotContain("gc.log");
     }
 

@@ -246,6 +246,8 @@ final class RestoreCommand extends StoreCommand {
             out.println(
                     backupAdvice(isContinuous ? ShellWord.of(requireNonNull(target)) : "TARGET"));
         }
+        RootOwnerNote.print(directory, out);
+        result.coldDirectory().ifPresent(cold -> RootOwnerNote.print(Path.of(cold), out));
         out.println(CONSUMER_ADVICE);
         out.flush();
         return exitCode;

@@ -42,6 +42,8 @@ public final class PipeReader implements AutoCloseable {
         while (true) {
             if (batch == null) {
                 batch = thread.submit(this::readBatch);
+                // The queue is empty at the start of a batch, which is not a pause.
+                lingerEndNanos = System.nanoTime() + PipeInput.LINGER_NANOS;
             }
             Optional<ReadResult> result = take();
             if (result.isPresent()) {

@@ -42,6 +42,10 @@ final class DiskBackedQueue implements AutoCloseable {
         size++;
     }
 
+    long size() {
+        return size;
+    }
+
     private void writeOptional(@Nullable Object value) throws IOException {
         out.writeUTF(value == null ? "" : value.toString());
     }

@@ -311,6 +311,7 @@ public final class Importer implements AutoCloseable {
                 log.warn(firstWaiting + ": this line and all later lines were not stored");
             }
             selector.report();
+            log.warn(snapshots.unreleased(), "snapshots were not imported");
             deadlines.report(log::warn);
             streamOrder.report(log);
             order.report(/* wasValidated= */ pipeVersions == null);
@@ -398,7 +399,8 @@ public final class Importer implements AutoCloseable {
         announceWait(
                 rest.getFirst(),
                 "stream " + stream + " was trimmed (or the user may not run ESLIFE)",
-                "skip the lines that were imported before");
+                "skip the lines that were imported before; to store the new lines, stop the"
+                        + " producer, not the import");
         if (input.isRecording()) {
             validatePipe(file);
             sendOrDefer(rest);

@@ -130,6 +130,11 @@ final class SnapshotImporter implements AutoCloseable {
         return released;
     }
 
+    /** Returns the number of deferred snapshots that were not released. */
+    long unreleased() {
+        return deferred == null ? 0 : deferred.size();
+    }
+
     private static SnapshotLine snapshotOf(ImportBatch.Item item) {
         return Objects.requireNonNull(SnapshotLine.of(item.event()));
     }
