@@ -135,6 +135,7 @@ nav:
           - operate/cold-storage.md
           - operate/gdpr.md
           - operate/import-export.md
+          - operate/search.md
           - operate/migrate.md
       - Problems:
           - operate/troubleshooting.md

@@ -380,6 +380,39 @@ final class ConsoleTest {
     }
 
     @Test
+    void correlationSearch_coversAnHourAroundTheEvent_andOffersAllHistory() throws IOException {
+        try (RespClient client = server.client()) {
+            String metadata = "{\"correlation_id\": \"req-7f3a\"}";
+            for (String time : List.of("10:59", "11:00", "12:00", "13:00", "13:01")) {
+                String timestamp = "2024-05-06T" + time + "Z";
+                client.call(
+                        "EAPPEND",
+                        "cause-slow",
+                        "Did",
+                        "METADATA",
+                        metadata,
+                        "TIMESTAMP",
+                        timestamp);
+            }
+        }
+        browser.open(server.page() + "#/streams/cause-slow?event=2");
+        browser.await(".event .links", "req-7f3a");
+
+        browser.click(".event .links button");
+
+        browser.await(".events .said", "3 events");
+        assertThat(browser.textOf(".events .range"))
+                .containsSubsequence(
+                        "only the events from 2024-05", "until 2024-05", "Search all history");
+
+        browser.click(".events .range a");
+
+        browser.await(".events .said", "5 events");
+        assertThat(browser.evaluate("String(document.querySelector('.events .range').hidden)"))
+                .isEqualTo("true");
+    }
+
+    @Test
     void diffView_comparesAnEventWithAnEarlierOneOfTheSameName() throws IOException {
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "prices", "Priced", "PAYLOAD", "{\"cents\": 1250}");

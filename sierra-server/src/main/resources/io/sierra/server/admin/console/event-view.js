@@ -12,6 +12,8 @@ import {counted, isRecent, time} from './text.js';
 
 export const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 
+const HOUR_MILLIS = 3_600_000;
+
 /** One event with all that is known of it. */
 export class EventView {
     #session;
@@ -118,7 +120,7 @@ export class EventView {
         const links = Object.entries(metadata.value ?? {}).flatMap(([name, id]) => {
             const kind = typeof id === 'string' && id ? name.replace(/[$_]/g, '').toLowerCase() : '';
             return kind === 'causationid' && UUID.test(id) && id !== event.event_id ? [[name, id, () => this.#follow(id)]]
-                : kind === 'correlationid' ? [[name, `all events with ${id}`, () => this.#correlated(id)]] : [];
+                : kind === 'correlationid' ? [[name, `all events with ${id}`, () => this.#correlated(id, event)]] : [];
         });
         return links.length > 0 ? element('ul', {class: 'links', 'aria-label': 'Related events'},
             links.map(([name, title, go]) => element('li', {}, `${name}: `,
@@ -134,10 +136,12 @@ export class EventView {
         location.hash = placeOfEvent(event);
     }
 
-    /** Many take the id of the first event for it: nothing before that has to be searched then. */
-    async #correlated(id) {
+    /** Searches from the event that has the correlation id as its id, or else around the displayed event. */
+    async #correlated(id, event) {
         const first = UUID.test(id) ? await eventById(this.#session, id) : null;
-        location.hash = address('events', null, {find: id, direction: 'oldest', since: first?.timestamp});
+        const range = first ? {since: Math.min(first.timestamp, event.timestamp)}
+            : {since: Math.max(0, event.timestamp - HOUR_MILLIS), until: event.timestamp + HOUR_MILLIS};
+        location.hash = address('events', null, {find: id, direction: 'oldest', ...range});
     }
 
     #facts(event) {

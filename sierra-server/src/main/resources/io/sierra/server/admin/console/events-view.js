@@ -41,6 +41,7 @@ export class EventsView {
     #search = element('button', {type: 'button', hidden: true, click: () => this.#stopOrGoOn()}, 'Stop');
     #command = copyButton('Copy as redis-cli command', () => this.#asCommand());
     #said = element('p', {class: 'said', role: 'status'});
+    #range = element('p', {class: 'range', hidden: true});
     #list = new VirtualList({name: 'Events', rowHeight: 58, row: (index) => this.#row(index), onEnd: () => this.#more()});
 
     constructor(session) {
@@ -50,6 +51,7 @@ export class EventsView {
             element('form', {role: 'search', submit: (event) => event.preventDefault()},
                 field('Contains', this.#find), field('Stream prefix', this.#prefix), field('Event names', this.#names),
                 this.#times.fields),
+            this.#range,
             element('div', {class: 'line'}, this.#said,
                 element('span', {class: 'buttons'}, this.#system.element, this.#search, this.#pause, this.#direction, this.#command)),
             this.#list.element);
@@ -72,7 +74,17 @@ export class EventsView {
         this.#times.show(options);
         this.#system.value = options.system;
         this.#direction.textContent = options.direction === 'oldest' ? 'Oldest first ↑' : 'Newest first ↓';
-        void this.#load(this.#scope(options));
+        const scope = this.#scope(options);
+        this.#showRange(scope);
+        void this.#load(scope);
+    }
+
+    /** States the time range of a text search, because more matches may lie outside the range. */
+    #showRange({find, since, until}) {
+        const bounds = [...since === null ? [] : [`from ${time(since)}`], ...until === null ? [] : [`until ${time(until)}`]];
+        this.#range.hidden = !find || bounds.length === 0;
+        this.#range.replaceChildren(`This search covers only the events ${bounds.join(' ')}. `,
+            element('a', {href: changed(this.#place, {since: null, until: null})}, 'Search all history'));
     }
 
     #scope({prefix, names, find, since, until, direction, system}) {

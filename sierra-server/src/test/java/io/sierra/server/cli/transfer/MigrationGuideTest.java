@@ -395,22 +395,43 @@ final class MigrationGuideTest {
     }
 
     @Test
-    void duckDbQuery_sumsEveryPayload() throws Exception {
+    void searchRecipes_giveTheDescribedResults() throws Exception {
         assumeTrue(
                 !run("sh", "-c", "command -v duckdb || true").isEmpty(), "DuckDB is not installed");
         try (TransferServerFixture server =
                 new TransferServerFixture(directory.resolve("store"), false)) {
-            server.append("order-1", "{\"total\":1.5}", 1);
+            server.append("order-1", "{\"total\":1.5,\"customer\":\"user-123\"}", 1);
             server.snapshot("order-1", 2);
-            server.append("order-2", "{\n  \"total\": 2\n}\n", 3);
+            server.append("order-2", "{\n  \"total\": 2, \"customer\": \"user-12\"\n}\n", 3);
             server.append("order-3", "plain text", 4);
-            server.exportTo(directory.resolve("events.jsonl"), "--events-only", "--embed-json");
+            for (String day : List.of("2027-01-04", "2027-01-05", "2027-01-06")) {
+                String metadata = "{\"correlation_id\":\"req-7f3a\"}";
+                server.call(
+                        "EAPPEND", "user-12", "Seen", day, "METADATA", metadata, "TIMESTAMP", day);
+            }
+            for (String block : blocks("search.md", "sh")) {
+                String[] optionsAndFile =
+                        block.strip().replace("sierradb export ", "").split(" -o ", -1);
+                server.exportTo(
+                        directory.resolve(optionsAndFile[1]), optionsAndFile[0].split(" ", -1));
+            }
         }
 
+        assertThat(duckDb(String.join("", blocks("search.md", "sql"))))
+                .containsExactly("Added,3,3.50", "Seen,3,NULL");
+        assertThat(duckDb("SELECT payload FROM 'request.jsonl'")).containsExactly("2027-01-05");
+        assertThat(duckDb("SELECT stream FROM 'candidates.jsonl'")).contains("order-1");
+        assertThat(duckDb("SELECT stream FROM 'user-12.jsonl'"))
+                .containsExactly("order-2", "user-12", "user-12", "user-12");
         assertThat(
-                        run("duckdb", "-csv", "-c", blocks("import-export.md", "sql").getFirst())
-                                .lines())
-                .containsExactly("name,events,total", "Added,3,3.50");
+                        duckDb(
+                                "SELECT count(*), max(timestamp), max(payload->>'total') FROM"
+                                        + " 'events.parquet'"))
+                .containsExactly("6,2027-01-06 00:00:00,2");
+    }
+
+    private List<String> duckDb(String sql) throws IOException, InterruptedException {
+        return run("duckdb", "-csv", "-noheader", "-nullvalue", "NULL", "-c", sql).lines().toList();
     }
 
     private static List<String> blocks(String page, String language) throws IOException {

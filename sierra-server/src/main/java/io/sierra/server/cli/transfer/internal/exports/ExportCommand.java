@@ -41,7 +41,8 @@ import picocli.CommandLine.Option;
             "  sierradb export --address 127.0.0.1:9090 -o events.jsonl.gz",
             "  sierradb export --stream user-123",
             "  sierradb export --prefix user- --name UserRegistered -o registrations.jsonl",
-            "  sierradb export --from-time 2024-05-01 --to-time 2024-06-01",
+            "  sierradb export --from-time 2024-05-01 --to-time 2024-06-01 --events-only",
+            "  sierradb export --contains req-7f3a --from-time 2024-05-06",
             "  sierradb export --name StreamErased -o erased.jsonl"
         })
 public final class ExportCommand extends RemoteCommand {
@@ -94,8 +95,9 @@ public final class ExportCommand extends RemoteCommand {
         checkSelection();
         Progress progress = progress(Progress.Unit.EVENTS);
         try (ReconnectingClient link = new ReconnectingClient(server(), RECONNECT_TIMEOUT)) {
-            List<ExportScanSpec> scans = scans(link);
-            DeadlineExporter deadlines = deadlines(link);
+            List<ExportScanSpec> scans =
+                    new FilterPushdown(filter, scans(link), link).filteredScans();
+            DeadlineExporter deadlines = filter.includesDeadlines() ? deadlines(link) : null;
             if (output == null) {
                 long written =
                         export(
@@ -111,7 +113,9 @@ public final class ExportCommand extends RemoteCommand {
                 out().println(summary(written, progress));
                 out().flush();
             }
-            deadlines.report(err());
+            if (deadlines != null) {
+                deadlines.report(err());
+            }
             if (filter.skippedUserEvents() > 0) {
                 err().printf(
                                 "skipped %,d events of the stream $users, which defines users; add"
@@ -145,20 +149,19 @@ public final class ExportCommand extends RemoteCommand {
             }
             StreamId id = StreamId.of(stream);
             List<ExportScanSpec> scans = new ArrayList<>(List.of(scan));
-            if (Deadline.isAllowedOn(id)) {
+            if (filter.includesDeadlines() && Deadline.isAllowedOn(id)) {
                 scans.add(ExportScanSpec.ofStream(link, Deadline.PREFIX + stream, keyOf(id, link)));
             }
-            ExportScanSpec snapshots = snapshotsOf(id, link);
+            ExportScanSpec snapshots =
+                    filter.isForApplicationEvents() ? null : snapshotsOf(id, link);
             if (snapshots != null) {
                 scans.add(snapshots);
             }
             return scans;
         }
-        List<ExportScanSpec> partitions =
-                partition == null
-                        ? ExportScanSpec.ofStore(link)
-                        : List.of(ExportScanSpec.ofPartition(link, partition));
-        return ExportScanSpec.withPrefix(partitions, filter.prefix(), link);
+        return partition == null
+                ? ExportScanSpec.ofStore(link)
+                : List.of(ExportScanSpec.ofPartition(link, partition));
     }
 
     private DeadlineExporter deadlines(ReconnectingClient link) throws IOException {
@@ -218,7 +221,7 @@ public final class ExportCommand extends RemoteCommand {
             Path file,
             ReconnectingClient link,
             List<ExportScanSpec> scans,
-            DeadlineExporter deadlines,
+            @Nullable DeadlineExporter deadlines,
             Progress progress)
             throws IOException {
         Path partialFile = file.resolveSibling(file.getFileName() + ".part");
@@ -235,7 +238,7 @@ public final class ExportCommand extends RemoteCommand {
     private long export(
             ReconnectingClient link,
             List<ExportScanSpec> scans,
-            DeadlineExporter deadlines,
+            @Nullable DeadlineExporter deadlines,
             OutputStream out,
             Progress progress)
             throws IOException {

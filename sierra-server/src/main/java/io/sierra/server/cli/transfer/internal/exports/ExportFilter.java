@@ -25,6 +25,14 @@ final class ExportFilter {
     private @Nullable String name;
 
     @Option(
+            names = "--contains",
+            paramLabel = "TEXT",
+            description =
+                    "Export only events whose payload, metadata, name, stream id or event id"
+                            + " contains TEXT, ignoring case. Implies --events-only.")
+    private @Nullable String text;
+
+    @Option(
             names = "--from-time",
             paramLabel = "TIME",
             converter = TimestampParser.Converter.class,
@@ -61,11 +69,32 @@ final class ExportFilter {
     }
 
     boolean isForApplicationEvents() {
-        return isForApplicationEvents;
+        return isForApplicationEvents || text != null;
+    }
+
+    /** Returns false for an export of only application events, or of only tombstones. */
+    boolean includesDeadlines() {
+        return !isForApplicationEvents() && !Erasure.EVENT_NAME.equals(name);
     }
 
     String prefix() {
         return prefix;
+    }
+
+    @Nullable String name() {
+        return name;
+    }
+
+    @Nullable String text() {
+        return text;
+    }
+
+    long firstMillis() {
+        return firstMillis;
+    }
+
+    long endMillis() {
+        return endMillis;
     }
 
     /** Returns true if {@code --from-time} is not before {@code --to-time}. */
@@ -73,8 +102,9 @@ final class ExportFilter {
         return firstMillis >= endMillis;
     }
 
+    /** Checks every option but {@code --contains}, which the server applies. */
     boolean matches(RespValue.Dictionary event) throws IOException {
-        if (isForApplicationEvents
+        if (isForApplicationEvents()
                 && (!StreamRef.hasApplicationEvents(event.text("stream_id"))
                         || event.text("event_name").equals(Erasure.ERASED_NAME))) {
             return false;

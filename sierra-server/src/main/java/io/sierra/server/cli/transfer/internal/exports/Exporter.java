@@ -8,12 +8,10 @@ import io.sierra.server.cli.transfer.internal.remote.ScanCursor;
 import io.sierra.server.cli.transfer.internal.remote.ScanMerger;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Writes the events of a server as lines, in the order of the feed. */
 final class Exporter implements ScanMerger.Receiver {
@@ -21,22 +19,20 @@ final class Exporter implements ScanMerger.Receiver {
     private final ReconnectingClient link;
     private final ExportFilter filter;
     private final EventLineWriter writer;
-    private final DeadlineExporter deadlines;
+    private final @Nullable DeadlineExporter deadlines;
     private final Progress progress;
     private long expected;
-    private long read;
 
-    /** The positions that the scans have reached, which include skipped events, and their sum. */
-    private final Map<ExportScanSpec, Long> positions = new HashMap<>();
-
+    /** The number of positions that the scans have passed, which includes skipped events. */
     private long passed;
+
     private long written;
 
     Exporter(
             ReconnectingClient link,
             ExportFilter filter,
             EventLineWriter writer,
-            DeadlineExporter deadlines,
+            @Nullable DeadlineExporter deadlines,
             Progress progress) {
         this.link = link;
         this.filter = filter;
@@ -58,7 +54,7 @@ final class Exporter implements ScanMerger.Receiver {
                     "events of the same millisecond may not be in the order of the feed: the exact"
                             + " order needs the permissions of a backup");
         }
-        if (!filter.isForApplicationEvents()) {
+        if (deadlines != null) {
             deadlines.finish(writer);
         }
         return written;
@@ -67,20 +63,23 @@ final class Exporter implements ScanMerger.Receiver {
     @Override
     public List<RespValue.Dictionary> select(ExportScanSpec scan, List<RespValue.Dictionary> page)
             throws IOException {
-        Set<RespValue> obsolete = ObsoleteSnapshotFinder.in(page, link);
         List<RespValue.Dictionary> selected = new ArrayList<>();
         for (RespValue.Dictionary event : page) {
-            if (deadlines.onRead(event, scan)
-                    && (obsolete.isEmpty() || !obsolete.contains(event))
-                    && filter.matches(event)) {
+            if ((deadlines == null || deadlines.onRead(event, scan)) && filter.matches(event)) {
                 selected.add(event);
             }
         }
-        read += page.size();
-        long end = page.getLast().number(scan.position()) + 1;
-        passed += end - Objects.requireNonNullElse(positions.put(scan, end), 0L);
-        progress.update(read, (double) passed / Math.max(passed, expected));
+        Set<RespValue> obsolete = ObsoleteSnapshotFinder.in(selected, link);
+        if (!obsolete.isEmpty()) {
+            selected.removeIf(obsolete::contains);
+        }
         return selected;
+    }
+
+    @Override
+    public void onAdvance(long positions) {
+        passed += positions;
+        progress.update(passed, (double) passed / Math.max(passed, expected));
     }
 
     @Override
@@ -92,7 +91,7 @@ final class Exporter implements ScanMerger.Receiver {
 
     @Override
     public void onEnd(ExportScanSpec scan) throws IOException {
-        if (!filter.isForApplicationEvents()) {
+        if (deadlines != null) {
             deadlines.onEnd(scan, writer);
         }
     }

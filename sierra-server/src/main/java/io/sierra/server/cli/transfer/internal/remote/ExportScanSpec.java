@@ -1,7 +1,6 @@
 package io.sierra.server.cli.transfer.internal.remote;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.protocol.event.internal.Deadline;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,13 +16,25 @@ import org.jspecify.annotations.Nullable;
  * @param position the event field that the range refers to
  * @param events the number of events when the export started
  * @param isBounded true to exclude events that are appended during the export
+ * @param filters the filters that the server applies
  */
 public record ExportScanSpec(
         List<Object> command,
         List<Object> options,
         String position,
         long events,
-        boolean isBounded) {
+        boolean isBounded,
+        Filters filters) {
+
+    /**
+     * The filter arguments of a scan command.
+     *
+     * @param always the arguments for the whole scan
+     * @param untilDeadline further arguments for the events before the first deadline record
+     */
+    public record Filters(List<Object> always, List<Object> untilDeadline) {
+        static final Filters NONE = new Filters(List.of(), List.of());
+    }
 
     public static List<ExportScanSpec> ofStore(ReconnectingClient link) throws IOException {
         int partitions = link.partitionCount();
@@ -43,7 +54,8 @@ public record ExportScanSpec(
                 List.of(),
                 "partition_sequence",
                 countUpTo(last),
-                /* isBounded= */ false);
+                /* isBounded= */ false,
+                Filters.NONE);
     }
 
     /** Returns the id of a partition, given its id or one of its keys; -1 if it has no events. */
@@ -67,39 +79,18 @@ public record ExportScanSpec(
                 options,
                 "stream_version",
                 events,
-                /* isBounded= */ false);
+                /* isBounded= */ false,
+                Filters.NONE);
     }
 
     /** Returns this scan, limited to the events that existed when it was created. */
     public ExportScanSpec bounded() {
-        return new ExportScanSpec(command, options, position, events, /* isBounded= */ true);
+        return new ExportScanSpec(
+                command, options, position, events, /* isBounded= */ true, filters);
     }
 
-    /**
-     * Limits the scans of partitions to the streams with a prefix and to their deadline records, if
-     * the server accepts these prefixes.
-     */
-    public static List<ExportScanSpec> withPrefix(
-            List<ExportScanSpec> scans, String prefix, ReconnectingClient link) throws IOException {
-        List<Object> options =
-                List.of("STREAMPREFIX", prefix, "STREAMPREFIX", Deadline.PREFIX + prefix);
-        List<ExportScanSpec> limited =
-                scans.stream()
-                        .map(scan ->
-                                new ExportScanSpec(
-                                        scan.command,
-                                        options,
-                                        scan.position,
-                                        scan.events,
-                                        scan.isBounded))
-                        .toList();
-        return prefix.isEmpty()
-                        || link.call(
-                                        limited.getFirst().eventAt(scans.getFirst().events),
-                                        "INVALIDARG")
-                                instanceof RespValue.Failed
-                ? scans
-                : limited;
+    public ExportScanSpec with(Filters newFilters) {
+        return new ExportScanSpec(command, options, position, events, isBounded, newFilters);
     }
 
     public boolean isOfStream() {
@@ -108,7 +99,9 @@ public record ExportScanSpec(
 
     /** Returns the command that reads the event at a position. */
     public List<Object> eventAt(long at) {
-        return Stream.of(command, List.<Object>of(at, at), options).flatMap(List::stream).toList();
+        return Stream.of(command, List.<Object>of(at, at), options, filters.always)
+                .flatMap(List::stream)
+                .toList();
     }
 
     /** Returns the command that asks the leader for the last position. */
@@ -120,9 +113,17 @@ public record ExportScanSpec(
     }
 
     /** Returns the command that reads up to {@code count} events from a position. */
-    List<Object> page(long first, int count, List<Object> fields) {
+    List<Object> page(long first, int count, List<Object> fields, boolean isBeforeDeadline) {
         List<Object> range = List.of(first, isBounded ? Long.toString(events - 1) : "+");
-        return Stream.of(command, range, options, List.<Object>of("COUNT", count), fields)
+        List<Object> untilDeadline = isBeforeDeadline ? filters.untilDeadline : List.of();
+        return Stream.of(
+                        command,
+                        range,
+                        options,
+                        filters.always,
+                        untilDeadline,
+                        List.<Object>of("COUNT", count),
+                        fields)
                 .flatMap(List::stream)
                 .toList();
     }

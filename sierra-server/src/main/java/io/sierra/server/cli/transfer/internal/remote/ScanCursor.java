@@ -30,6 +30,9 @@ public final class ScanCursor {
          * the event is in the CPU cache.
          */
         Delivery prepare(RespValue.Dictionary event) throws IOException;
+
+        /** Reports the number of positions that a page has passed, even if no event matched. */
+        default void onAdvance(long positions) {}
     }
 
     public interface Delivery {
@@ -57,6 +60,9 @@ public final class ScanCursor {
     private boolean hasMore = true;
     private List<Object> fields = EventRow.FIELDS;
 
+    /** True while the server applies {@link ExportScanSpec.Filters#untilDeadline()}. */
+    private boolean isBeforeDeadline;
+
     /** The commands that the next page probably needs. */
     private List<List<Object>> nextCommands = List.of();
 
@@ -72,6 +78,7 @@ public final class ScanCursor {
         this.selector = selector;
         this.maxBytes = maxBytes;
         this.readsFractions = readsFractions;
+        this.isBeforeDeadline = !scan.filters().untilDeadline().isEmpty();
     }
 
     boolean hasNext() throws IOException {
@@ -119,17 +126,21 @@ public final class ScanCursor {
         }
     }
 
+    private List<Object> pageCommand() {
+        return scan.page(next, pageEvents, fields, isBeforeDeadline);
+    }
+
     private RespValue.Dictionary requestPage() throws IOException {
-        RespValue reply = link.call(scan.page(next, pageEvents, fields), EventRow.UNSUPPORTED);
+        RespValue reply = link.call(pageCommand(), EventRow.UNSUPPORTED);
         if (reply instanceof RespValue.Failed) {
             fields = List.of();
-            reply = link.call(scan.page(next, pageEvents, fields));
+            reply = link.call(pageCommand());
         }
         return reply.asDictionary();
     }
 
-    private void readPage() throws IOException {
-        long fullEnd = next + pageEvents;
+    /** Returns the events of the next page, and moves the scan past them. */
+    private List<RespValue.Dictionary> advance() throws IOException {
         RespValue.Dictionary reply = requestPage();
         List<RespValue.Dictionary> page = StreamRef.eventsOf(reply);
         hasMore = reply.get("has_more").equals(new RespValue.Bool(true));
@@ -141,6 +152,27 @@ public final class ScanCursor {
             throw new IOException(
                     "the server reports more events after position " + next + " but returns none");
         }
+        return isBeforeDeadline ? endAtFirstDeadline(page) : page;
+    }
+
+    /** Cuts a page before its first deadline record, where the scan resumes with fewer filters. */
+    private List<RespValue.Dictionary> endAtFirstDeadline(List<RespValue.Dictionary> page)
+            throws IOException {
+        for (int i = 0; i < page.size(); i++) {
+            if (page.get(i).text("stream_id").startsWith(SystemStreamKind.DEADLINE_PREFIX)) {
+                isBeforeDeadline = false;
+                next = page.get(i).number(scan.position());
+                hasMore = true;
+                return page.subList(0, i);
+            }
+        }
+        return page;
+    }
+
+    private void readPage() throws IOException {
+        long first = next;
+        List<RespValue.Dictionary> page = advance();
+        selector.onAdvance((hasMore ? next : Math.max(next, scan.events())) - first);
         if (page.isEmpty()) {
             return;
         }
@@ -163,11 +195,11 @@ public final class ScanCursor {
                 unprepared.add(event);
             }
         }
-        boolean isDense = next == fullEnd && selected.size() == pageEvents;
+        boolean isDense = next == first + pageEvents && selected.size() == pageEvents;
         pageEvents = Math.clamp(page.size() * (maxBytes / 4 * 3) / (bytes + 1), 1, MAX_PAGE_EVENTS);
         nextCommands = new ArrayList<>();
         if (bytes <= maxBytes) { // a second page of large events may not fit into the heap
-            nextCommands.add(scan.page(next, pageEvents, fields));
+            nextCommands.add(pageCommand());
             if (readsFractions && isDense) {
                 long partitionId = page.getFirst().number("partition_id");
                 nextCommands.add(StoredFractions.command(partitionId, next, next + pageEvents));
