@@ -183,6 +183,7 @@ tests:
       - {series: 'sierradb_backup_timestamp_seconds{job="sierradb", cluster="x", instance="a", kind="continuous"}', values: "1x29 1800x20"}
       - {series: 'sierradb_last_backup_timestamp_seconds{job="sierradb", cluster="x", instance="a"}', values: "1x29 1800x20"}
       - {series: 'sierradb_backup_retired_timestamp_seconds{job="sierradb", cluster="x", instance="b", kind="continuous"}', values: "_x10 600x2 stale"}
+      - {series: 'sierradb_backup_retired_timestamp_seconds{job="sierradb", cluster="x", instance="wrong-clock", kind="continuous"}', values: "99999x50"}
     promql_expr_test:
       - expr: count by (cluster, kind) (ALERTS{alertstate="firing", alertname="SierraDBRecoveryPointOld"})
         eval_time: 9m

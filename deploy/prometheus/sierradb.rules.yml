@@ -210,10 +210,10 @@ groups:
       - record: kind:sierradb_backup_retired_timestamp_seconds:max
         expr: >-
           max by (job, namespace, cluster, kind) (max_over_time(kind:sierradb_backup_retired_timestamp_seconds:max[7d])
-          or sierradb_backup_retired_timestamp_seconds)
+          or sierradb_backup_retired_timestamp_seconds <= time())
           and on (job, namespace, cluster) last_over_time(sierradb_last_backup_timestamp_seconds[7d])
 
-      # The last clause covers a store whose kinds are all retired, and servers before 0.8.0, which report no kinds.
+      # The last clause covers a store whose kinds are all retired, and releases before 0.8.0, which report no kinds.
       - alert: SierraDBBackupOld
         expr: >-
           time() - kind:sierradb_backup_timestamp_seconds:max{kind!="continuous"} > 26 * 3600
@@ -226,7 +226,7 @@ groups:
           summary: "The last successful {{ with $labels.kind }}--{{ . }} {{ end }}backup is {{ $value | humanizeDuration }} old"
           description: "Backups are not running, are failing, or have found corruption. Run `sierradb backup` manually and check its output.{{ with $labels.kind }} If you no longer make this backup, run ECUT RETIRE {{ . }}.{{ end }}"
 
-      # The second half covers servers before 0.8.0: a time that changed 20 times in half an hour identifies a continuous backup.
+      # The second half covers releases before 0.8.0: a time that changed 20 times in half an hour identifies a continuous backup.
       - alert: SierraDBRecoveryPointOld
         expr: >-
           time() - kind:sierradb_backup_timestamp_seconds:max{kind="continuous"} > 300

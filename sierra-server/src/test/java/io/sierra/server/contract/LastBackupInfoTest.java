@@ -55,4 +55,15 @@ class LastBackupInfoTest extends AbstractServerTest<RealServer> {
                 .doesNotContain("backup_time_continuous");
         assertThat(client.call("ECUT", "RETIRE", "hourly")).startsWith("-INVALIDARG");
     }
+
+    @Test
+    void recoveryPointWithoutAnInterval_announcesNoContinuousBackup() throws IOException {
+        client.call("ECUT", "DONE", "1000");
+        assertThat(client.call("INFO", "persistence")).doesNotContain("backup_time_");
+
+        client.call("ECUT", "DONE", "1000", "0");
+        assertThat(client.call("INFO", "persistence"))
+                .contains("backup_time_address:")
+                .doesNotContain("backup_time_continuous");
+    }
 }

@@ -24,6 +24,7 @@ import io.sierra.storage.check.StoreFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -183,13 +184,14 @@ final class BackupCommand extends StoreCommand {
         Path directory = dataDirectory();
         try (StoreFiles store = StoreFiles.open(directory)) {
             new TargetGuard(location, /* takesOver= */ false, err()).admit(store);
-            BackupMethodValidator.checkForFiles(location, store);
+
             if (location.isContinuous()) {
                 throw new CommandFailedException(
                         location
                                 + " holds a continuous backup: use --address, or a separate target"
                                 + " for --dir");
             }
+            BackupMethodValidator.checkForFiles(location, store);
             boolean isPartial = PartialStoreWarning.mayLackPartitions(store);
             return runBackup(
                     location,
@@ -282,7 +284,8 @@ final class BackupCommand extends StoreCommand {
                         err())) {
             if (continuous.follows) {
                 follower.follow(continuous.interval());
-            } else if (!follower.runOnce(continuous.takesOver)) {
+            } else if (!follower.runOnce(
+                    continuous.takesOver ? continuous.interval() : Duration.ZERO)) {
                 return 1;
             }
         } catch (DivergedStoreException e) {

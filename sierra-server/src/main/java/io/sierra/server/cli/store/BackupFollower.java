@@ -56,8 +56,12 @@ final class BackupFollower implements AutoCloseable {
         this.err = err;
     }
 
-    /** Adds one recovery point, checks the target, and returns true if the point is complete. */
-    boolean runOnce(boolean isTakeover) throws IOException {
+    /**
+     * Adds one recovery point, checks the target, and returns true if the point is complete.
+     *
+     * @param interval when monitoring should expect the next point; zero if none is due
+     */
+    boolean runOnce(Duration interval) throws IOException {
         long start = System.nanoTime();
         ContinuousBackup.Point point;
         try {
@@ -75,11 +79,7 @@ final class BackupFollower implements AutoCloseable {
         if (listener.isIncomplete()) {
             return false;
         }
-        if (isTakeover) { // monitoring now expects the continuous backup to resume
-            connected().noteRecoveryPoint(since(start), Duration.ZERO);
-        } else {
-            connected().noteCompleted();
-        }
+        connected().noteRecoveryPoint(since(start), interval);
         return true;
     }
 

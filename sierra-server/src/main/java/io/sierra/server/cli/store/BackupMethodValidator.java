@@ -27,12 +27,13 @@ final class BackupMethodValidator {
         if (found.isEmpty() || found.get().equals(ownId)) {
             return;
         }
-        if (IdFile.HISTORY.of(store.device()).isPresent()) {
-            throw restoredStoreError(target);
-        }
+
         if (found.get().equals(otherMethodsId(ownId))
                 || found.equals(clusterStoreId(store).map(BackupMethodValidator::otherMethodsId))) {
-            throw mixedMethodsError(target, "--dir", "--address");
+            boolean isRestored = IdFile.HISTORY.of(store.device()).isPresent();
+            throw isRestored
+                    ? restoredStoreError(target)
+                    : mixedMethodsError(target, "--dir", "--address");
         }
     }
 
@@ -78,7 +79,8 @@ final class BackupMethodValidator {
         return new CommandFailedException(
                 "the store was restored, and cannot continue the backups in "
                         + target
-                        + ": move these backups away, or use a new target");
+                        + ": use a new target or, if they predate the restore,"
+                        + " move these backups away");
     }
 
     private static CommandFailedException mixedMethodsError(

@@ -51,11 +51,15 @@ final class TargetGuard {
         isTakeoverPending = false;
     }
 
-    /** A drill's copy may write only to a target in which the same copy made the first backup. */
+    /** A drill's copy may write only to a target that is empty, or that the same copy owns. */
     private void admitDrill(UUID storeId, UUID history) throws IOException {
         String marker = "manifests/" + history + ".drill";
         try (BackupTarget target = location.view()) {
-            if (target.device().exists(marker)) {
+            boolean isOwner =
+                    target.baseIds().isEmpty()
+                            ? target.device().exists(marker)
+                            : TakeoverCheck.isOwner(target, location.log(), history);
+            if (isOwner) {
                 return;
             }
             requireNoBackups(target); // before the lock, which would disturb the original's backup

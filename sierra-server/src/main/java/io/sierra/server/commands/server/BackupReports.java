@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import org.jspecify.annotations.Nullable;
 
 /** Executes {@code ECUT DONE} and {@code ECUT RETIRE}, which update the {@link BackupTimes}. */
 final class BackupReports {
@@ -24,13 +25,27 @@ final class BackupReports {
             return;
         }
         Duration age = duration(request, 2, "age");
-        Duration interval = request.count() == 4 ? duration(request, 3, "interval") : Duration.ZERO;
-        begin(
-                client,
-                times -> {
-                    times.recordInterval(interval);
-                    times.record(BackupKind.CONTINUOUS, Instant.now().minus(age));
-                });
+        Duration interval = request.count() == 4 ? duration(request, 3, "interval") : null;
+        begin(client, times -> recordPoint(times, Instant.now().minus(age), interval));
+    }
+
+    /**
+     * Only a positive interval announces a continuous backup.
+     *
+     * @param interval zero for a single delta; null from tools before 0.8.0, whose kind is unknown
+     */
+    private static void recordPoint(BackupTimes times, Instant point, @Nullable Duration interval)
+            throws IOException {
+        if (interval != null && interval.isPositive()) {
+            times.recordInterval(interval);
+            times.record(BackupKind.CONTINUOUS, point);
+        } else if (times.last(BackupKind.CONTINUOUS).isPresent()) {
+            times.record(BackupKind.CONTINUOUS, point);
+        } else if (interval != null) {
+            times.record(BackupKind.ADDRESS, point);
+        } else {
+            times.record(point);
+        }
     }
 
     static void retire(Arguments request, Client client) {

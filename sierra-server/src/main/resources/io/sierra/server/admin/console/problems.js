@@ -46,7 +46,8 @@ export function serverProblems(fields) {
         ...inPart('upkeep',
             number('last_backup_time') === 0 ? nodes.length === 0 && 'The store has no backup.'
                 : backupAge > OLD_BACKUP_MILLIS && `The last backup is older than ${OLD_BACKUP_MILLIS / 3_600_000} hours.`,
-            ...backupsByKind(fields).map(({name, hasStopped}) => hasStopped && `The ${name} backup has stopped.`),
+            ...backupsByKind(fields).map(({kind, name, hasStopped}) => hasStopped
+                && `The ${name} backup has stopped. Resume the backup, or run ECUT RETIRE ${kind}.`),
             fields.get('archive_last_error') && 'Cold storage is failing.',
             fields.get('compression_last_error') && 'Compression is blocked.'),
         ...linked('#/retention', [number('retention_clock_jump_ms') !== 0

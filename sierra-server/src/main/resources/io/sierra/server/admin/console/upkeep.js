@@ -135,7 +135,7 @@ export function backupsByKind(fields) {
         ['dir', '--dir', OLD_BACKUP_MILLIS],
     ].filter(([kind]) => fields.has(`backup_time_${kind}`)).map(([kind, name, maxAge]) => {
         const millis = 1000 * Number(fields.get(`backup_time_${kind}`));
-        return {name, millis, hasStopped: !fields.has('cluster_this_node') && Date.now() - millis > maxAge};
+        return {kind, name, millis, hasStopped: !fields.has('cluster_this_node') && Date.now() - millis > maxAge};
     });
 }
 

@@ -44,6 +44,13 @@ final class TargetGuardTest {
         try (RealServer copy = start("copy")) {
             assertThat(fail("backup single" + at(copy))).contains(DRILL);
             assertThat(fail("backup log --take-over --follow" + at(copy))).contains(DRILL);
+
+            succeed("backup trial --take-over" + at(copy));
+            succeed("backup trial" + at(copy));
+            try (RealServer original = start("live")) {
+                succeed("backup trial --take-over" + at(original));
+            }
+            assertThat(fail("backup trial --take-over" + at(copy))).contains(DRILL);
         }
         succeed("backup own --dir copy");
         succeed("backup own --dir copy");
@@ -101,6 +108,7 @@ final class TargetGuardTest {
 
         try (RealServer server = start("new")) {
             assertThat(succeed("backup log --take-over" + at(server))).doesNotContain("unrelated");
+            succeed("backup log" + at(server));
             assertThat(fail("backup single" + at(server))).contains("move these backups away");
         }
         assertThat(fail("backup files --dir new")).contains("move these backups away");

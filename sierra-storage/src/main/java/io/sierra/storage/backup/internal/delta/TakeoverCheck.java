@@ -68,7 +68,7 @@ public record TakeoverCheck(
         UUID backedUpId = target.storeId().orElse(storeId);
         if (backedUpId.equals(storeId)
                 || backedUpId.equals(MetaFile.storeIdOfEvents(storeId))
-                || isOwnedBy(history)) {
+                || isOwner(target, log, history)) {
             return Verdict.SAFE;
         }
         BackupTarget.Contents contents = target.contents();
@@ -90,10 +90,20 @@ public record TakeoverCheck(
         if (!mayHaveEvents) {
             return Verdict.SAFE;
         }
-        return hasApplicationEvents() ? Verdict.UNRELATED : Verdict.UNRELATED_AND_EMPTY;
+        if (hasApplicationEvents()) {
+            return Verdict.UNRELATED;
+        }
+        if (ends.stream().anyMatch(end -> end < 0)) {
+            throw new IOException(
+                    "cannot compare the store with the backups, because partitions are unavailable:"
+                            + " repeat the takeover when they are back");
+        }
+        return Verdict.UNRELATED_AND_EMPTY;
     }
 
-    private boolean isOwnedBy(UUID history) throws IOException {
+    /** Returns true if the store with this history wrote the newest base. */
+    public static boolean isOwner(BackupTarget target, DeltaLog log, UUID history)
+            throws IOException {
         List<String> bases = target.baseIds();
         return !bases.isEmpty()
                 && log.headerIfIntact(BackupId.deltaOf(bases.getLast()))
