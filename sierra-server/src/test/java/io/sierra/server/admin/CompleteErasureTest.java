@@ -102,7 +102,8 @@ final class CompleteErasureTest {
         for (int i = 0; i < 20; i++) {
             call("EAPPEND filler Filled " + "x".repeat(9_000));
         }
-        String before = backUp();
+        String firstFileBackup = backUpFiles();
+        Instant before = addRecoveryPoint();
         for (String stream : ERASED) {
             call("ETRIM " + stream + " KEEP 1");
             call("ETRIM " + stream + "~ KEEP 1" + keyOf(stream));
@@ -128,11 +129,14 @@ final class CompleteErasureTest {
         }
 
         assertOnlyKeptMarkersIn("live", "cold");
-        String after = backUp();
-        for (String backup : List.of(before, after)) {
-            restore("--backup=" + backup, "copy-" + backup);
-            assertOnlyKeptMarkersIn("copy-" + backup);
-        }
+        backUpFiles();
+        Instant after = addRecoveryPoint();
+        restore("files", "fromFiles", "--backup=" + firstFileBackup);
+        assertOnlyKeptMarkersIn("fromFiles");
+        restore("target", "earlier", "--to-time=" + before);
+        assertOnlyKeptMarkersIn("earlier");
+        restore("target", "latest", "--to-time=" + after);
+        assertOnlyKeptMarkersIn("latest");
     }
 
     @Test
@@ -142,12 +146,12 @@ final class CompleteErasureTest {
         Instant withoutSnapshot = addRecoveryPoint();
         call("EAPPEND ada~ Snapshot <<ada:snapshot>>" + keyOf("ada"));
         Instant withSnapshot = addRecoveryPoint();
-        restore("--to-time=" + withoutSnapshot, "first");
+        restore("target", "first", "--to-time=" + withoutSnapshot);
 
         call("EERASE ada - +");
 
         addRecoveryPoint();
-        restore("--to-time=" + withSnapshot, "second");
+        restore("target", "second", "--to-time=" + withSnapshot);
         assertThat(call("EPSCAN 0 - +").toString()).contains("Snapshot").doesNotContain("<<");
     }
 
@@ -255,18 +259,18 @@ final class CompleteErasureTest {
         return MARKER.matcher(text).results().map(match -> match.group(1)).toList();
     }
 
-    private String backUp() {
-        return run("backup", "target", "--address", server.address()).split("[ :]", -1)[1];
+    private String backUpFiles() {
+        return run("backup", "files", "--dir", "live").split("[ :]", -1)[1];
     }
 
     private Instant addRecoveryPoint() {
-        run("backup", "target", "--address", server.address(), "--take-over");
+        run("backup", "target", "--address", server.address(), "--take-over", "--fold-bytes=1");
         return Instant.now();
     }
 
-    private void restore(String pointOption, String directory) throws IOException {
+    private void restore(String target, String directory, String pointOption) throws IOException {
         stop();
-        run("restore", "target", pointOption, "--dir", directory, "--undo-trims");
+        run("restore", target, pointOption, "--dir", directory, "--undo-trims");
         start(directory);
     }
 

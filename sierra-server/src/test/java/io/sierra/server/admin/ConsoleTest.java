@@ -503,9 +503,6 @@ final class ConsoleTest {
             browser.await(".timeline .erase:not([hidden])", "Erase");
 
             browser.click(".timeline .erase");
-            browser.await("dialog", "the whole stream");
-            browser.type("dialog input", "user-1");
-            browser.click("dialog button.main");
 
             browser.await("dialog .problem", "snapshots remain");
         }

@@ -115,6 +115,17 @@ class EraseTest extends AbstractServerTest<RealServer> {
         assertThat(progress("客户-1", "waiting")).isEqualTo(hadSnapshot ? 2 : 1);
     }
 
+    @Test
+    void retryWithSameId_storesNoTombstoneForNewerTrimmedSnapshots() throws IOException {
+        call("EERASE 客户-1 - + EVENT_ID " + ID);
+        snapshot("new");
+        call("ETRIM 客户-1~ KEEP 0" + KEY);
+
+        call("EERASE 客户-1 - + EVENT_ID " + ID);
+
+        assertThat(progress("客户-1~", "waiting")).as("only the trim").isOne();
+    }
+
     /** A crash between the two tombstones leaves the same state as the first erasure here. */
     @Test
     void forbiddenSnapshots_areReported_andARetryCompletesTheErasure() throws IOException {

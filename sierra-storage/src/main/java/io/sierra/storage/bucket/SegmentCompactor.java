@@ -29,6 +29,7 @@ import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -516,17 +517,12 @@ final class SegmentCompactor implements AutoCloseable {
                     left.stream().map(Erasure::streamId).collect(Collectors.toSet());
             left = left.stream().filter(e -> !isCleanup(e, streams)).toList();
         }
-        if (left.isEmpty()) { // a rejection reason can be in a later segment than its event
-            Predicate<StreamId> isReason =
-                    streamId == null
-                            ? ReasonRecord::isStream
-                            : ReasonRecord.streamOf(streamId)::equals;
-            StreamId ofSnapshots = snapshots == null ? null : ReasonRecord.streamOf(snapshots);
-            left =
-                    waiting.all().stream()
-                            .filter(e ->
-                                    isReason.test(e.streamId()) || e.streamId().equals(ofSnapshots))
-                            .toList();
+        if (left.isEmpty()) { // a reason or deadline can be in a later segment than the events
+            Set<StreamId> records = new HashSet<>(recordStreamsOf(streamId));
+            records.addAll(recordStreamsOf(snapshots));
+            Predicate<StreamId> isRecord =
+                    streamId == null ? ReasonRecord::isStream : records::contains;
+            left = waiting.all().stream().filter(e -> isRecord.test(e.streamId())).toList();
         }
         if (left.isEmpty()) {
             return EraseStatus.NOTHING;
@@ -538,6 +534,16 @@ final class SegmentCompactor implements AutoCloseable {
                 TimeUnit.NANOSECONDS.toMillis(
                         left.stream().mapToLong(Erasure::timeNanos).min().orElse(0)),
                 failure == null ? waiting.blockReasonOf(left) : failure);
+    }
+
+    /** Returns the streams that hold a stream's rejection reasons and deadlines. */
+    private static List<StreamId> recordStreamsOf(@Nullable StreamId stream) {
+        if (stream == null) {
+            return List.of();
+        }
+        return Deadline.isAllowedOn(stream)
+                ? List.of(ReasonRecord.streamOf(stream), Deadline.recordStreamOf(stream))
+                : List.of(ReasonRecord.streamOf(stream));
     }
 
     /** The removal of a stream's deadline records counts as part of that stream's tombstone. */

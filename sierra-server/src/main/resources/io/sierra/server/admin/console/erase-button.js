@@ -35,10 +35,9 @@ export class EraseButton {
         return this.#session.call('EERASE', stream, first, last, ...ofKey(key));
     }
 
-    /** A user who may not run EERASED gets no warning. */
-    async #leavesSnapshots(stream) {
-        const nodes = await this.#session.call('EERASED', stream).catch(() => []);
-        return nodes.some((node) => node.snapshots_remain > 0);
+    /** Probes with an empty range, like {@code offer}. */
+    #areSnapshotsForbidden(stream, key) {
+        return this.#erase({stream: `${stream}~`, key, first: 1, last: 0}).then(() => false, (problem) => problem.code === 'NOPERM');
     }
 
     async #ask() {
@@ -46,6 +45,9 @@ export class EraseButton {
         const isWhole = last === '+';
         const subject = isWhole ? 'the whole stream' : countOf(first, last);
         const scope = isWhole ? wholeStream(await this.#session.call('ESLIFE', stream, ...ofKey(key))) : versions(first, last);
+        const keepsSnapshots = isWhole && await this.#areSnapshotsForbidden(stream, key);
+        const snapshots = keepsSnapshots ? failure(`Any snapshots remain, because you may not append to ${stream}~. Ask a user with that permission to erase the stream instead.`)
+            : element('p', {}, isWhole ? 'Snapshots are erased too.' : 'Snapshots are kept, and may contain the same data.');
         const typed = element('input', {autocomplete: 'off', spellcheck: 'false', autocapitalize: 'off', input: () => {
             erase.disabled = typed.value !== stream;
         }});
@@ -56,11 +58,7 @@ export class EraseButton {
             erase.disabled = true;
             try {
                 await this.#erase({stream, key, first, last});
-                if (isWhole && await this.#leavesSnapshots(stream)) {
-                    said.replaceChildren(failure(`The events are erased, but snapshots remain. Erase the stream again as a user who may append to ${stream}~.`));
-                } else {
-                    dialog.close();
-                }
+                dialog.close();
                 this.#onErased();
             } catch (problem) {
                 said.replaceChildren(failure(problem));
@@ -72,7 +70,7 @@ export class EraseButton {
                 element('h2', {id: 'erase-title'}, `Permanently erase ${subject}?`),
                 element('p', {}, 'The payload and metadata of ', element('strong', {}, element('bdi', {}, stream)),
                     `, ${scope}, will be erased and cannot be recovered. Timestamps, event names and versions are kept.`),
-                field('Type the stream ID to confirm', typed), said,
+                snapshots, field('Type the stream ID to confirm', typed), said,
                 element('span', {class: 'buttons'}, erase,
                     element('button', {type: 'button', click: () => dialog.close()}, 'Cancel'))));
         document.body.append(dialog);
@@ -91,7 +89,7 @@ function versions(first, last) {
 
 /** Takes the reply to ESLIFE. */
 function wholeStream({first_version: first, last_version: last}) {
-    return `which now has ${first === null ? 'no events' : countOf(first, last)}, including its snapshots, its deadlines and any events that arrive before you confirm`;
+    return `which now has ${first === null ? 'no events' : countOf(first, last)}, including its deadlines and any events that arrive before you confirm`;
 }
 
 function ofKey(key) {
