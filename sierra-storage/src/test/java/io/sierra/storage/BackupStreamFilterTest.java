@@ -7,6 +7,7 @@ import io.sierra.storage.backup.BackupListener;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.EventBackup;
+import io.sierra.storage.backup.Restore;
 import io.sierra.storage.backup.internal.FollowOptions;
 import io.sierra.storage.backup.internal.delta.ContinuousBackup;
 import io.sierra.storage.backup.internal.targets.TargetLocation;
@@ -40,7 +41,7 @@ final class BackupStreamFilterTest {
             MetaFile.ofEvents(
                     new UUID(0x7000, Long.MIN_VALUE), 1, 1, StoreOptions.MIN_SEGMENT_BYTES);
     private static final String FILTERS = "segments/filters/";
-    private static final String FIRST = "größe-客户";
+    private static final String FIRST = DeletionFixture.TRIMMED;
     private static final String SECOND = "customer-2";
 
     private enum Fault {
@@ -133,6 +134,32 @@ final class BackupStreamFilterTest {
         assertThat(textOfBase()).doesNotContain("of " + FIRST);
         bucket.interceptor = _ -> {};
         assertErasureSkipsUnaffectedSegment();
+    }
+
+    @Test
+    void unwritableFilter_doesNotFailTheFold() throws IOException {
+        bucket.interceptor =
+                request -> {
+                    if (request.startsWith("write " + FILTERS)) {
+                        throw new IOException("injected");
+                    }
+                };
+        assertErasureSkipsUnaffectedSegment();
+    }
+
+    @Test
+    void trimsInSeveralFolds_keepTheLastVersions() throws IOException {
+        for (int before = 1; before <= 2; before++) {
+            store.trim(FIRST, before);
+            fold();
+        }
+        MemoryDevice device = new MemoryDevice();
+        try (BackupTarget target = location.open()) {
+            assertThat(Restore.restore(target, target.newestBase(), device, BackupListener.NONE))
+                    .isEmpty();
+        }
+
+        assertThat(ExpiryBackupRestoreTest.stateOf(device)).isEqualTo(store.state());
     }
 
     private static void failFilterReads(String request) throws IOException {

@@ -48,6 +48,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -480,9 +481,18 @@ final class BucketBackupWriter implements AutoCloseable {
                 || ranges.stream().anyMatch(range -> range.expiry() instanceof Expiry.Prefix)) {
             return true;
         }
-        SegmentStreamFilter filter =
-                SegmentStreamFilter.loadOrRebuild(target, copy, segment(copy.segmentNumber()));
-        return ranges.stream().map(Erasure::streamId).anyMatch(filter::mayContain);
+        Optional<SegmentStreamFilter> filter = SegmentStreamFilter.load(target.device(), copy);
+        if (filter.isEmpty()) {
+            filter =
+                    SegmentStreamFilter.build(
+                            segment(copy.segmentNumber()),
+                            target.open(copy),
+                            copy.lengthBytes(),
+                            tombstones);
+            filter.ifPresent(rebuilt -> rebuilt.save(target.device(), copy));
+        }
+        return filter.isEmpty()
+                || ranges.stream().map(Erasure::streamId).anyMatch(filter.get()::mayContain);
     }
 
     /** Reads the checkpoint at the start of a segment; the result is indexed by partition. */
@@ -579,7 +589,8 @@ final class BucketBackupWriter implements AutoCloseable {
                         /* damages= */ List.of());
         // A device recognizes a packed file only by its final name.
         DeviceFile unpacked = PackedFile.of(device.openForReading(temporaryPath()));
-        SegmentStreamFilter.build(id, unpacked, lengthBytes).save(device, copy);
+        SegmentStreamFilter.build(id, unpacked, lengthBytes, Erasures.NONE)
+                .ifPresent(filter -> filter.save(device, copy));
         device.rename(temporaryPath(), name);
         copiedFiles++;
         return copy;

@@ -4,6 +4,8 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.backup.internal.targets.ObjectChecksum;
+import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -32,8 +34,8 @@ final class SegmentStreamFilter {
     /** Older releases take this directory for a bucket's, and so prune the filters too. */
     private static final String DIRECTORY = BackupDirectoryLayout.SEGMENTS + "/filters";
 
-    /** Twice the size for a full segment in which each event has its own stream. */
-    private static final int MAX_FILE_BYTES = 8 << 20;
+    /** Bounds the memory: a segment with more events than this gets no filter. */
+    private static final long MAX_HASHES = SegmentLengths.DEFAULT.segmentEvents() * 5 / 4;
 
     /** Distinct, in ascending order. */
     private final int[] hashes;
@@ -46,10 +48,17 @@ final class SegmentStreamFilter {
         return DIRECTORY + "/" + copy.sha256() + ".streams";
     }
 
-    /** Reads a whole segment, and closes the file. Throws if any frame is corrupt. */
-    static SegmentStreamFilter build(SegmentId id, DeviceFile segment, long lengthBytes)
+    /**
+     * Reads a segment, and closes the file. Throws if a frame is corrupt.
+     *
+     * @param pending tombstones that have yet to be applied to the segment
+     * @return empty if the segment is too large, or as soon as a tombstone requires a rewrite
+     */
+    static Optional<SegmentStreamFilter> build(
+            SegmentId id, DeviceFile segment, long lengthBytes, Erasures pending)
             throws IOException {
         IntStream.Builder hashes = IntStream.builder();
+        long count = 0;
         try (FrameWalk frames = FrameWalk.upTo(new FrameSearch(id, segment), lengthBytes)) {
             while (frames.next()) {
                 DamagedRange damage = frames.damage();
@@ -57,12 +66,19 @@ final class SegmentStreamFilter {
                     throw frames.search().problemAt(damage.start());
                 }
                 FrameReader frame = frames.frame();
-                while (frame.kind().hasEvents() && frame.nextEvent()) {
+                if (!frame.kind().hasEvents()) {
+                    continue;
+                }
+                count += frame.eventCount();
+                if (count > MAX_HASHES || pending.concernAny(frame)) {
+                    return Optional.empty();
+                }
+                while (frame.nextEvent()) {
                     hashes.add(hashOf(frame.streamIdBytes()));
                 }
             }
         }
-        return new SegmentStreamFilter(sortedDistinct(hashes.build().toArray()));
+        return Optional.of(new SegmentStreamFilter(sortedDistinct(hashes.build().toArray())));
     }
 
     /** Sorts in place, because {@link IntStream#distinct} would box each value. */
@@ -77,21 +93,11 @@ final class SegmentStreamFilter {
         return Arrays.copyOf(values, count);
     }
 
-    /** Returns a copy's stored filter, or replaces a missing or invalid filter from the copy. */
-    static SegmentStreamFilter loadOrRebuild(BackupTarget target, SegmentCopy copy, SegmentId id)
-            throws IOException {
-        Optional<SegmentStreamFilter> stored = load(target.device(), pathOf(copy));
-        if (stored.isPresent()) {
-            return stored.get();
-        }
-        SegmentStreamFilter filter = build(id, target.open(copy), copy.lengthBytes());
-        filter.save(target.device(), copy);
-        return filter;
-    }
-
-    private static Optional<SegmentStreamFilter> load(Device device, String path) {
+    /** Returns empty if the copy's filter is missing, unreadable or corrupt. */
+    static Optional<SegmentStreamFilter> load(Device device, SegmentCopy copy) {
+        String path = pathOf(copy);
         try (DeviceFile file = device.openForReading(path)) {
-            if (file.size() > MAX_FILE_BYTES) {
+            if (file.size() > (MAX_HASHES + 1) * Integer.BYTES) {
                 return Optional.empty();
             }
             byte[] contents = new byte[(int) file.size()];
@@ -105,13 +111,19 @@ final class SegmentStreamFilter {
         }
     }
 
-    void save(Device device, SegmentCopy copy) throws IOException {
+    /** Tries to store this filter. */
+    void save(Device device, SegmentCopy copy) {
         ByteBuffer contents = ByteBuffer.allocate(hashes.length * Integer.BYTES);
         contents.asIntBuffer().put(hashes);
         String path = pathOf(copy);
-        device.createDirectories(DIRECTORY);
-        AtomicFile.write(
-                device, path, ObjectChecksum.append(path, ByteBuffer.allocate(0), contents));
+        try {
+            device.createDirectories(DIRECTORY);
+            AtomicFile.write(
+                    device, path, ObjectChecksum.append(path, ByteBuffer.allocate(0), contents));
+        } catch (IOException _) {
+            // A filter is optional. An outage or a full target also fails the backup's other
+            // writes.
+        }
     }
 
     /** Returns false only if the segment has no event of the stream. */

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
-/** The checksum at the end of an object with delta records, which also covers the key. */
+/** The checksum at the end of a delta or another binary object, which also covers the key. */
 public final class ObjectChecksum {
     private ObjectChecksum() {}
 
