@@ -8,7 +8,7 @@
 set -eu
 unset CDPATH
 
-root=$(cd "$(dirname "$0")/.." && pwd -P)
+root=$(cd -P "$(dirname "$0")/.." && pwd -P)
 . "$root/bin/find-jdk.sh"
 find_jdk javac
 

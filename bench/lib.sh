@@ -5,7 +5,7 @@
 shopt -s inherit_errexit
 unset CDPATH
 
-root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
+root=$(cd -P "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 sierradb=${SIERRADB:-$root/bin/sierradb}
 sierra_port=${SIERRA_PORT:-19090}
 redis_port=${REDIS_PORT:-16379}
