@@ -115,11 +115,12 @@ final class ReleasedNamesTest extends AbstractServerTest<TestServer> {
 
     private static void assertIncludesReleased(String file, Set<String> current)
             throws IOException {
-        Files.write(Files.createDirectories(CURRENT).resolve(file), current);
+
         assertThat(Files.readAllLines(RELEASED.resolve(file)))
                 .isNotEmpty()
                 .filteredOn(name -> !current.contains(name))
                 .as("released names in %s that no longer exist", file)
                 .isEmpty();
+        Files.write(Files.createDirectories(CURRENT).resolve(file), current);
     }
 }
