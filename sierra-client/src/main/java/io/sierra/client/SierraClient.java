@@ -200,7 +200,8 @@ public final class SierraClient implements AutoCloseable {
     /**
      * Like {@link #trim}, but removes the events before a version.
      *
-     * @param version the first version to keep
+     * @param version the first version to keep; the server rejects a version beyond the stream's
+     *     end that is a Unix time over a minute before the last event
      */
     public Trimmed trimBefore(String stream, long version) {
         return trim(

@@ -34,7 +34,7 @@ public final class TrimVersionCheck {
             return Optional.empty();
         }
         return Optional.of(
-                "%s looks like a timestamp (%s), but a trim takes a stream version, and would also remove the newer events: pass the first version to keep, or %s to remove all events"
-                        .formatted(version, time, lastVersion + 1));
+                "%s looks like a timestamp (%s), but a trim takes a stream version, and would also remove the newer events: pass the first version to keep (the last version is %s), or trim by time with XTRIM <stream> MINID %s"
+                        .formatted(version, time, lastVersion, time.toEpochMilli()));
     }
 }

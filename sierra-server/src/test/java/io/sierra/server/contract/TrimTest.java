@@ -100,10 +100,20 @@ class TrimTest extends AbstractServerTest<RealServer> {
         assertThat(line("ETRIM 客户-1 BEFORE " + time))
                 .startsWith(
                         "-INVALIDARG " + time + " looks like a timestamp (2026-01-01T00:00:00Z)")
-                .endsWith("or 6 to remove all events");
+                .endsWith("is 5), or trim by time with XTRIM <stream> MINID 1767225600000");
         assertThat(versions("客户-1")).hasSize(6);
-        assertThat(line("ETRIM 客户-1 BEFORE 6")).contains(" events :6 ");
+        assertThat(line("XTRIM 客户-1 MINID 1767225600000")).isEqualTo(":5");
+        assertThat(line("ETRIM 客户-1 BEFORE 6")).contains(" events :1 ");
         assertThat(line("ETRIM 客户-1 BEFORE " + time)).endsWith(" events :0");
+    }
+
+    @Test
+    void trimBefore_aTime_canBeRetriedAfterANewerAppend() throws IOException {
+        String trim = "ETRIM 客户-1 BEFORE 1767225600 EVENT_ID " + ID;
+        String reply = line(trim);
+        call("EAPPEND 客户-1 Named größe TIMESTAMP 1767225660001");
+
+        assertThat(line(trim)).isEqualTo(reply).contains(" events :5 ");
     }
 
     @Test
