@@ -91,6 +91,7 @@ nav:
       - develop/consumer-groups.md
       - develop/filter-rollbacks.md
       - develop/deadlines.md
+      - operate/kafka.md
       - develop/redis-libraries.md
       - develop/redis-streams.md
       - develop/redis-streams-groups.md

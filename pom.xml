@@ -39,6 +39,7 @@
     <module>sierra-cluster</module>
     <module>sierra-server</module>
     <module>sierra-client-test</module>
+    <module>sierra-kafka-connect</module>
     <module>sierra-system-tests</module>
     <module>sierra-dist</module>
     <module>sierra-testcontainers</module>

@@ -81,6 +81,8 @@ class ReleasePublishingTest {
                 mkdir -p "$maven/sierra" target/sierradb-1.0.0 sierra-server/target/unchecked
                 touch "$maven/sierra/sierra.pom" "$maven/sierra/maven-metadata.xml" \\
                   target/sierradb_1.0.0_all.deb sierra-server/target/unchecked/bom.json
+                mkdir -p sierra-kafka-connect/target/unchecked
+                touch sierra-kafka-connect/target/unchecked/sierradb-kafka-connect-1.0.0.zip
                 tar -C target -czf target/sierradb-1.0.0.tar.gz sierradb-1.0.0
                 """);
     }

@@ -32,6 +32,7 @@ class DocumentationLinksTest {
                     "sierra-bench/src",
                     "sierra-cluster/src",
                     "sierra-dist/src",
+                    "sierra-kafka-connect/src",
                     "sierra-protocol/src",
                     "sierra-server/src",
                     "sierra-spring-boot-starter/src",

@@ -10,6 +10,7 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.util.Collection;
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
@@ -19,8 +20,13 @@ public final class SslContextFactory {
 
     /** Trusts the authorities in the PEM files or, without files, the JVM's default ones. */
     public static SSLContext trusting(Path... files) {
+        return create(new KeyManager[0], files);
+    }
+
+    /** Like {@link #trusting}, but also presents the client certificate in {@code keys}, if any. */
+    public static SSLContext create(KeyManager[] keys, Path... files) {
         try {
-            if (files.length == 0) {
+            if (keys.length == 0 && files.length == 0) {
                 return SSLContext.getDefault();
             }
             KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
@@ -32,9 +38,9 @@ public final class SslContextFactory {
             }
             TrustManagerFactory factory =
                     TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            factory.init(trusted);
+            factory.init(files.length == 0 ? null : trusted);
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, factory.getTrustManagers(), null);
+            context.init(keys, factory.getTrustManagers(), null);
             return context;
         } catch (IOException | GeneralSecurityException e) {
             throw new IllegalStateException("this Java runtime does not support TLS", e);

@@ -1,0 +1,66 @@
+package io.sierra.kafka;
+
+import io.sierra.client.resp.RespValue;
+import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.internal.EventHash;
+import java.io.IOException;
+import java.util.List;
+import java.util.UUID;
+
+/** An event with the fields that the connector publishes. */
+record FeedEvent(
+        String id,
+        String transactionId,
+        int partition,
+        long sequence,
+        long version,
+        long timestampMillis,
+        String stream,
+        String name,
+        byte[] metadata,
+        byte[] payload) {
+
+    /** The server's names for the components, in the same order. */
+    static final List<String> FIELDS =
+            List.of(
+                    "event_id",
+                    "transaction_id",
+                    "partition_id",
+                    "partition_sequence",
+                    "stream_version",
+                    "timestamp",
+                    "stream_id",
+                    "event_name",
+                    "metadata",
+                    "payload");
+
+    static FeedEvent parse(List<RespValue> values) throws IOException {
+        return new FeedEvent(
+                values.get(0).toString(),
+                values.get(1).toString(),
+                Math.toIntExact(values.get(2).asNumber()),
+                values.get(3).asNumber(),
+                values.get(4).asNumber(),
+                values.get(5).asNumber(),
+                values.get(6).toString(),
+                values.get(7).toString(),
+                bytesOf(values.get(8)),
+                bytesOf(values.get(9)));
+    }
+
+    /** The contents of an erased event are null in the reply. */
+    private static byte[] bytesOf(RespValue value) {
+        return value instanceof RespValue.Text text ? text.bytes() : new byte[0];
+    }
+
+    /** Also returns true for the empty event that an import stores in place of an erased event. */
+    boolean isErased() {
+        return name.equals(StoredEvent.ERASED_NAME) && payload.length == 0;
+    }
+
+    int hash() {
+        UUID uuid = UUID.fromString(id);
+        return EventHash.of(
+                uuid.getMostSignificantBits(), uuid.getLeastSignificantBits(), timestampMillis);
+    }
+}

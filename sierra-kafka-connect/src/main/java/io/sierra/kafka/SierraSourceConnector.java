@@ -1,0 +1,65 @@
+package io.sierra.kafka;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.apache.kafka.common.config.Config;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.connect.connector.Task;
+import org.apache.kafka.connect.source.ExactlyOnceSupport;
+import org.apache.kafka.connect.source.SourceConnector;
+
+/** Publishes the events of a store to Kafka, with one task. See docs/operate/kafka.md. */
+public final class SierraSourceConnector extends SourceConnector {
+    static final String VERSION =
+            Objects.requireNonNullElse(
+                    SierraSourceConnector.class.getPackage().getImplementationVersion(), "unknown");
+
+    private Map<String, String> settings = Map.of();
+
+    @Override
+    public String version() {
+        return VERSION;
+    }
+
+    @Override
+    public ConfigDef config() {
+        return SourceConfig.definition();
+    }
+
+    @Override
+    public Config validate(Map<String, String> proposed) {
+        return ConfigValidator.validate(proposed);
+    }
+
+    @Override
+    public ExactlyOnceSupport exactlyOnceSupport(Map<String, String> proposed) {
+        return ExactlyOnceSupport.SUPPORTED;
+    }
+
+    @Override
+    public void start(Map<String, String> newSettings) {
+        settings = new HashMap<>(newSettings);
+    }
+
+    @Override
+    public Class<? extends Task> taskClass() {
+        return SierraSourceTask.class;
+    }
+
+    @Override
+    public List<Map<String, String>> taskConfigs(int maxTasks) {
+        return List.of(settings);
+    }
+
+    @Override
+    public boolean alterOffsets(
+            Map<String, String> current, Map<Map<String, ?>, Map<String, ?>> offsets) {
+        offsets.forEach(SourceOffsets::validate);
+        return true;
+    }
+
+    @Override
+    public void stop() {}
+}

@@ -1,0 +1,88 @@
+package io.sierra.kafka;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.source.SourceRecord;
+import org.apache.kafka.connect.source.SourceTask;
+import org.jspecify.annotations.Nullable;
+
+/** Hands the feed's records to Kafka Connect, within limits on their size and total memory. */
+public final class SierraSourceTask extends SourceTask {
+    /** The producer's buffer limits only serialized bytes, a small part of what Connect retains. */
+    private static final long MAX_UNACKNOWLEDGED_BYTES = 32 << 20;
+
+    private static final long BACKPRESSURE_MILLIS = 5;
+
+    /** The heap of the records in flight. The producer's thread subtracts from it. */
+    private final AtomicLong unacknowledgedBytes = new AtomicLong();
+
+    private final Queue<EventRecord> unsent = new ArrayDeque<>();
+    private @Nullable FeedPoller poller;
+    private int maxRecordBytes;
+
+    @Override
+    public String version() {
+        return SierraSourceConnector.VERSION;
+    }
+
+    @Override
+    public void start(Map<String, String> settings) {
+        SourceConfig config = new SourceConfig(settings);
+        maxRecordBytes = config.maxRecordBytes();
+        poller = new FeedPoller(config, context.offsetStorageReader());
+    }
+
+    @Override
+    public List<SourceRecord> poll() throws InterruptedException {
+        if (unacknowledgedBytes.get() >= MAX_UNACKNOWLEDGED_BYTES) {
+            Thread.sleep(BACKPRESSURE_MILLIS);
+            return List.of();
+        }
+        if (unsent.isEmpty()) {
+            unsent.addAll(Objects.requireNonNull(poller).poll());
+        }
+        List<SourceRecord> batch = new ArrayList<>(unsent.size());
+        while (!unsent.isEmpty() && unsent.element().sizeBytes() <= maxRecordBytes) {
+            EventRecord record = unsent.remove();
+            unacknowledgedBytes.addAndGet(record.heapBytes());
+            batch.add(record);
+        }
+        if (batch.isEmpty() && !unsent.isEmpty()) {
+            throw tooLarge(unsent.element());
+        }
+        return batch;
+    }
+
+    /** The producer would also reject the record, but without naming the event. */
+    private ConnectException tooLarge(EventRecord record) {
+        return new ConnectException(
+                "Cannot publish %s: its record has up to %d bytes, but the limit is %d. Raise max.message.bytes of the topic '%s' and the connector's %s (and %s, if set), or erase the event. Then restart the task."
+                        .formatted(
+                                record,
+                                record.sizeBytes(),
+                                maxRecordBytes,
+                                record.topic(),
+                                SourceConfig.MAX_REQUEST_SIZE,
+                                SourceConfig.MAX_RECORD_BYTES));
+    }
+
+    /** Connect passes the original record, also if a transformation has changed or dropped it. */
+    @Override
+    public void commitRecord(SourceRecord record, @Nullable RecordMetadata metadata) {
+        unacknowledgedBytes.addAndGet(-((EventRecord) record).heapBytes());
+    }
+
+    @Override
+    public void stop() {
+        if (poller != null) {
+            poller.close();
+        }
+    }
+}

@@ -1,0 +1,233 @@
+package io.sierra.kafka;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.client.internal.connection.NodeAddress;
+import io.sierra.protocol.internal.StreamPrefixes;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigDef.Importance;
+import org.apache.kafka.common.config.ConfigDef.Type;
+import org.jspecify.annotations.Nullable;
+
+/** The connector's settings. */
+final class SourceConfig extends AbstractConfig {
+    static final String TOPIC = "topic";
+    static final String DELETIONS_TOPIC = "deletions.topic";
+    static final String MAX_RECORD_BYTES = "max.record.bytes";
+    static final String ADDRESSES = "sierra.addresses";
+    static final String USERNAME = "sierra.username";
+    static final String PASSWORD = "sierra.password";
+    static final String STREAM_PREFIXES = "sierra.stream.prefixes";
+    static final String EVENT_NAMES = "sierra.event.names";
+    static final String TLS_ENABLED = "sierra.tls.enabled";
+    static final String TLS_CA = "sierra.tls.ca.location";
+    static final String TLS_KEYSTORE = "sierra.tls.keystore.location";
+    static final String TLS_KEYSTORE_PASSWORD = "sierra.tls.keystore.password";
+
+    // Settings that Kafka Connect defines.
+    static final String MAX_REQUEST_SIZE = "producer.override.max.request.size";
+    private static final String NAME = "name";
+    private static final String ERRORS_TOLERANCE = "errors.tolerance";
+
+    private static final int DEFAULT_MAX_REQUEST_SIZE = 1 << 20;
+    private static final int MAX_NAME_BYTES = 240;
+    private static final Pattern TOPIC_NAME = Pattern.compile("(?!\\.{1,2}$)[\\w.-]{1,249}");
+
+    /** Parses the settings, and throws a {@link ConfigException} for the first invalid setting. */
+    SourceConfig(Map<String, String> settings) {
+        super(definition(), settings, /* doLog= */ false);
+        for (String name : settings.keySet()) {
+            require(
+                    !name.startsWith("sierra.") || values().containsKey(name),
+                    name,
+                    "unknown setting; the connector has " + definition().names());
+        }
+        require(
+                !connectSetting(ERRORS_TOLERANCE).equalsIgnoreCase("all"),
+                ERRORS_TOLERANCE,
+                "must be 'none', because 'all' makes Kafka Connect skip the events that it cannot"
+                        + " publish");
+        require(
+                connectSetting(NAME).getBytes(UTF_8).length <= MAX_NAME_BYTES,
+                NAME,
+                "must have at most " + MAX_NAME_BYTES + " bytes");
+        require(
+                !getString(TOPIC).equals(getString(DELETIONS_TOPIC)),
+                DELETIONS_TOPIC,
+                "must differ from " + TOPIC);
+        require(
+                getList(STREAM_PREFIXES).size() <= StreamPrefixes.MAX_COUNT,
+                STREAM_PREFIXES,
+                "must have at most " + StreamPrefixes.MAX_COUNT + " prefixes");
+        for (String file : List.of(TLS_CA, TLS_KEYSTORE)) {
+            require(
+                    getBoolean(TLS_ENABLED) || getString(file).isEmpty(),
+                    TLS_ENABLED,
+                    "must be true, because " + file + " is set");
+        }
+    }
+
+    static ConfigDef definition() {
+        ConfigDef.Validator notNull = new ConfigDef.NonNullValidator();
+        return new ConfigDef()
+                .define(
+                        ADDRESSES,
+                        Type.LIST,
+                        ConfigDef.NO_DEFAULT_VALUE,
+                        SourceConfig::checkAddresses,
+                        Importance.HIGH,
+                        "The nodes of the store, as host:port.")
+                .define(
+                        TOPIC,
+                        Type.STRING,
+                        ConfigDef.NO_DEFAULT_VALUE,
+                        SourceConfig::checkTopic,
+                        Importance.HIGH,
+                        "The topic for events.")
+                .define(
+                        DELETIONS_TOPIC,
+                        Type.STRING,
+                        "",
+                        SourceConfig::checkOptionalTopic,
+                        Importance.MEDIUM,
+                        "The topic for erasures and trims. By default, they are not published.")
+                .define(
+                        STREAM_PREFIXES,
+                        Type.LIST,
+                        "",
+                        SourceConfig::checkList,
+                        Importance.MEDIUM,
+                        "Publishes only streams whose id starts with one of these prefixes.")
+                .define(
+                        EVENT_NAMES,
+                        Type.LIST,
+                        "",
+                        SourceConfig::checkList,
+                        Importance.MEDIUM,
+                        "Publishes only events with one of these names.")
+                .define(
+                        USERNAME,
+                        Type.STRING,
+                        "default",
+                        notNull,
+                        Importance.MEDIUM,
+                        "The user that reads the events.")
+                .define(
+                        PASSWORD,
+                        Type.PASSWORD,
+                        "",
+                        notNull,
+                        Importance.MEDIUM,
+                        "The user's password.")
+                .define(
+                        TLS_ENABLED,
+                        Type.BOOLEAN,
+                        false,
+                        notNull,
+                        Importance.MEDIUM,
+                        "Connects with TLS.")
+                .define(
+                        TLS_CA,
+                        Type.STRING,
+                        "",
+                        notNull,
+                        Importance.LOW,
+                        "A PEM file of trusted CAs. The default is the JVM's trust store.")
+                .define(
+                        TLS_KEYSTORE,
+                        Type.STRING,
+                        "",
+                        notNull,
+                        Importance.LOW,
+                        "A PKCS#12 file with a client certificate and its key.")
+                .define(
+                        TLS_KEYSTORE_PASSWORD,
+                        Type.PASSWORD,
+                        "",
+                        notNull,
+                        Importance.LOW,
+                        "The password of the PKCS#12 file.")
+                .define(
+                        MAX_RECORD_BYTES,
+                        Type.INT,
+                        0,
+                        ConfigDef.Range.atLeast(0),
+                        Importance.LOW,
+                        "The task fails before a larger record. 0 means "
+                                + MAX_REQUEST_SIZE
+                                + ", or else 1 MiB.");
+    }
+
+    /** Returns the name under which the store reports the connector's lag. */
+    String consumerName() {
+        return "kafka-connect-" + connectSetting(NAME);
+    }
+
+    boolean publishesDeletions() {
+        return !getString(DELETIONS_TOPIC).isEmpty();
+    }
+
+    /** Returns the size limit of records. A task cannot see the worker's producer settings. */
+    int maxRecordBytes() {
+        if (getInt(MAX_RECORD_BYTES) > 0) {
+            return getInt(MAX_RECORD_BYTES);
+        }
+        String override = connectSetting(MAX_REQUEST_SIZE);
+        return override.isEmpty() ? DEFAULT_MAX_REQUEST_SIZE : Integer.parseInt(override);
+    }
+
+    private String connectSetting(String name) {
+        return Objects.toString(originals().get(name), "").trim();
+    }
+
+    private static void checkAddresses(String name, @Nullable Object value) {
+        require(
+                value instanceof List<?> addresses
+                        && !addresses.isEmpty()
+                        && addresses.stream()
+                                .map(String::valueOf)
+                                .allMatch(SourceConfig::isAddress),
+                name,
+                "expected a list of host:port, such as db1:9090,db2:9090");
+    }
+
+    private static boolean isAddress(String text) {
+        try {
+            String host = NodeAddress.parse(text).host();
+            return !host.contains("/") && !host.contains("@");
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
+    }
+
+    private static void checkTopic(String name, @Nullable Object value) {
+        require(
+                value instanceof String topic && TOPIC_NAME.matcher(topic).matches(),
+                name,
+                "expected a topic name of 1 to 249 ASCII letters, digits, '.', '_' or '-'");
+    }
+
+    private static void checkOptionalTopic(String name, @Nullable Object value) {
+        if (!Objects.equals(value, "")) {
+            checkTopic(name, value);
+        }
+    }
+
+    private static void checkList(String name, @Nullable Object value) {
+        require(
+                value instanceof List<?> list && !list.contains(""),
+                name,
+                "expected a comma-separated list without empty elements");
+    }
+
+    private static void require(boolean condition, String setting, String problem) {
+        if (!condition) {
+            throw new InvalidSettingException(setting, problem);
+        }
+    }
+}

@@ -1,0 +1,127 @@
+package io.sierra.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.sierra.client.SierraClient;
+import io.sierra.server.testing.RealServer;
+import io.sierra.testing.IntegrationTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.kafka.common.config.ConfigValue;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@IntegrationTest
+final class SierraSourceConnectorTest {
+    private final SierraSourceConnector connector = new SierraSourceConnector();
+
+    @ParameterizedTest
+    @CsvSource({
+        "topic,a b",
+        "topic,",
+        "deletions.topic,events",
+        "sierra.addresses,''",
+        "sierra.addresses,127.0.0.1:x",
+        "sierra.addresses,redis://user:secret@127.0.0.1:1",
+        "sierra.stream.prefixes,'a-,'",
+        "sierra.pasword,secret",
+        "errors.tolerance,ALL",
+        "sierra.tls.enabled,maybe",
+        "sierra.tls.ca.location,missing.pem",
+        "sierra.tls.keystore.location,missing.p12",
+        "max.record.bytes,-1"
+    })
+    void validation_namesTheWrongSetting(String name, @Nullable String value) {
+        Map<String, String> settings =
+                new HashMap<>(
+                        Map.of(
+                                "topic",
+                                "events",
+                                "sierra.addresses",
+                                "127.0.0.1:1",
+                                "sierra.tls.enabled",
+                                "true"));
+        settings.remove(name);
+        if (value != null) {
+            settings.put(name, value);
+        }
+
+        Map<String, String> errors = errorsOf(settings);
+
+        assertThat(errors).containsOnlyKeys(name);
+        assertThat(errors.get(name)).contains(name).doesNotContain("secret");
+    }
+
+    @Test
+    void validation_checksLoginPermissionsAndFilterWithTheStore() throws IOException {
+        try (RealServer server = new RealServer();
+                FakeWorker worker = new FakeWorker(server);
+                SierraClient admin =
+                        SierraClient.builder()
+                                .nodes("127.0.0.1:" + server.address().getPort())
+                                .connect()) {
+            var unused =
+                    admin.command(
+                                    "ACL",
+                                    "SETUSER",
+                                    "kafka",
+                                    "on",
+                                    ">secret",
+                                    "%R~order-*",
+                                    "+@read",
+                                    "+@connection")
+                            .join();
+            Map<String, String> settings = worker.settings;
+            settings.put("sierra.username", "kafka");
+            settings.put("sierra.password", "secret");
+            assertThat(errorsOf(settings)).isEmpty();
+
+            settings.put("deletions.topic", "deletions");
+            assertThat(errorsOf(settings)).containsOnlyKeys("sierra.username");
+
+            settings.put("sierra.stream.prefixes", "order-");
+            assertThat(errorsOf(settings)).isEmpty();
+
+            settings.put("sierra.stream.prefixes", "order-".repeat(100));
+            assertThat(errorsOf(settings)).containsOnlyKeys("sierra.stream.prefixes");
+
+            settings.put("sierra.password", "wrong secret");
+            Map<String, String> errors = errorsOf(settings);
+            assertThat(errors).containsOnlyKeys("sierra.password");
+            assertThat(errors.toString()).doesNotContain("secret");
+        }
+    }
+
+    @Test
+    void alterOffsets_rejectsAnIncompleteOffset() {
+        Map<String, ?> partition = Map.of("partition", 3);
+        Map<String, ?> complete =
+                Map.of("next_sequence", 1, "event_hash", 0, "partition_count", 32);
+        Map<String, ?> incomplete = Map.of("next_sequence", 1);
+
+        assertThat(connector.alterOffsets(Map.of(), Map.of(partition, complete))).isTrue();
+        assertThatThrownBy(() -> connector.alterOffsets(Map.of(), Map.of(partition, incomplete)))
+                .hasMessageContaining("event_hash");
+    }
+
+    @Test
+    void manual_listsEverySetting() throws IOException {
+        assertThat(Files.readString(Path.of("../docs/operate/kafka.md")))
+                .contains(
+                        connector.config().names().stream().map(name -> "`" + name + "`").toList());
+    }
+
+    private Map<String, String> errorsOf(Map<String, String> settings) {
+        Map<String, String> errors = new HashMap<>();
+        for (ConfigValue value : connector.validate(settings).configValues()) {
+            value.errorMessages().forEach(message -> errors.put(value.name(), message));
+        }
+        return errors;
+    }
+}
