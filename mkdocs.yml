@@ -52,12 +52,20 @@ exclude_docs: |
   /examples/target/
   /examples/package*.json
 
-# Search skips these pages. The first four are pointer pages that keep links in released versions working.
+extra:
+  # Former addresses of pages. hooks.py writes a redirect for each.
+  redirects:
+    cluster.md: operate/cluster.md
+    damage.md: operate/corruption.md
+    operations.md: operate/deploy.md
+    security.md: operate/security.md
+    internals/data-directory.md: reference/data-directory.md
+    internals/file-format.md: reference/file-format.md
+    internals/index-format.md: reference/index-format.md
+    internals/recovery.md: reference/recovery.md
+
+# Search skips these pages.
 not_in_nav: |
-  /cluster.md
-  /damage.md
-  /operations.md
-  /security.md
   /repository/README.md
 
 nav:
@@ -154,17 +162,17 @@ nav:
       - reference/limits.md
       - reference/backup.md
       - reference/import.md
+      - On-disk format:
+          - reference/data-directory.md
+          - reference/file-format.md
+          - reference/index-format.md
+          - reference/recovery.md
   - Internals:
       - internals/architecture.md
       - internals/storage-engine.md
       - internals/replication.md
       - internals/design-decisions.md
       - internals/benchmarks.md
-      - On-disk format:
-          - internals/data-directory.md
-          - internals/file-format.md
-          - internals/index-format.md
-          - internals/recovery.md
       - Contributing:
           - repository/CONTRIBUTING.md
           - internals/development.md

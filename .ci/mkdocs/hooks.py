@@ -1,4 +1,4 @@
-"""MkDocs hooks that turn Markdown written for GitHub into the site: navigation and links that leave docs/."""
+"""MkDocs hooks that turn Markdown written for GitHub into the site: navigation, redirects and links out of docs/."""
 
 import logging
 import os
@@ -22,6 +22,18 @@ LINK = re.compile(
     r"^ *```.*?^ *```|`[^`\n]*`|\[(?P<text>(?:`[^`\n]*`|[^][`])*)]\((?P<path>[^):#\s]+)(?P<anchor>#[^)]*)?\)",
     re.MULTILINE | re.DOTALL,
 )
+
+# The script keeps the anchor, which the fallback for browsers without JavaScript loses.
+REDIRECT = """<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<title>Redirecting</title>
+<link rel="canonical" href="{url}">
+<script>location.replace("{url}" + location.hash)</script>
+<noscript><meta http-equiv="refresh" content="0; url={url}"></noscript>
+<a href="{url}">Continue</a>
+</html>
+"""
 
 log = logging.getLogger("mkdocs.hooks")
 
@@ -77,6 +89,18 @@ def on_page_markdown(markdown: str, page: Any, config: Any, files: Any) -> str:
     if page.file.inclusion.is_not_in_nav():
         page.meta["search"] = {"exclude": True}
     return LINK.sub(rewrite, markdown)
+
+
+def on_post_build(config: Any) -> None:
+    """Writes a redirect at each former address of a page."""
+    for old, new in config.extra["redirects"].items():
+        if (DOCS / old).exists() or not (DOCS / new).is_file():
+            log.warning("the redirect from %s to %s must lead from a removed page to an existing page", old, new)
+            continue
+        url = posixpath.relpath(new, posixpath.dirname(old) or ".").removesuffix(".md") + ".html"
+        redirect = Path(config.site_dir, old).with_suffix(".html")
+        redirect.parent.mkdir(parents=True, exist_ok=True)
+        redirect.write_text(REDIRECT.format(url=url), encoding="utf-8")
 
 
 def resolve(page: Any, link: re.Match[str]) -> Path:

@@ -4,7 +4,7 @@
     python3 read_store.py /var/lib/sierradb > events.jsonl
     python3 read_store.py /var/lib/sierradb 'order-{1}:payment'    # one stream
 
-Written from docs/internals/file-format.md and the pages that it links to.
+Written from docs/reference/file-format.md and the pages that it links to.
 Verifies both checksums of every frame and the chain of every partition, and stops with an
 error at damage that was acknowledged. What is lost for good is told on stderr. Slow on purpose: it is to be read.
 Compressed segments need the system's zstd library (libzstd).
@@ -208,7 +208,7 @@ class Segment:
             magic = self.data.find(b"FRME", magic + (frame.length if frame else 1))
 
     def is_damaged(self, offset, before):
-        """Whether something is lost where the frames of the open segment end: see docs/internals/recovery.md."""
+        """Whether something is lost where the frames of the open segment end: see docs/reference/recovery.md."""
         if before is None:
             return True
         durable_ends = [frame.durable_end for frame in self.valid_frames(offset + 8)]

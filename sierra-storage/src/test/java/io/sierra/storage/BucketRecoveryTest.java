@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests each recovery case that docs/internals/recovery.md lists, and its consequences. */
+/** Tests each recovery case that docs/reference/recovery.md lists, and its consequences. */
 final class BucketRecoveryTest {
     /** Offsets within a frame: in the length, in the body's checksum, and in the kind. */
     private static final int LENGTH = 12;

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks the manual's tables of the file formats against the offsets in the code. */
 class FileFormatDocumentationTest {
-    private static final Path PAGES = Path.of("..", "docs", "internals");
+    private static final Path PAGES = Path.of("..", "docs", "reference");
     private static final String CONSTANT_END = "_OFFSET";
     private static final Pattern ROW = Pattern.compile("^\\| (\\d+) \\| \\d+ \\| (\\w+) \\|.*");
 

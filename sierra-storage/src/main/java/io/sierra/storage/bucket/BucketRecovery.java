@@ -22,7 +22,7 @@ import java.util.random.RandomGenerator;
  * LastSegmentRecovery}), which is fast. {@link RecoveredBucket#open} then rebuilds missing indexes
  * of sealed segments, which can be slow.
  *
- * <p>docs/internals/recovery.md lists what recovery can find and how it handles each case.
+ * <p>docs/reference/recovery.md lists what recovery can find and how it handles each case.
  */
 public final class BucketRecovery {
     private final int bucketId;

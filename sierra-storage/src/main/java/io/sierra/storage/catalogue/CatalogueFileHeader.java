@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The first {@value #LENGTH} bytes of a catalogue file. See
- * docs/internals/index-format.md#catalog-header for the fields.
+ * docs/reference/index-format.md#catalog-header for the fields.
  *
  * @param firstNanos timestamp of the earliest event
  * @param lastNanos timestamp of the latest event; less than {@code firstNanos} if there is none

@@ -5,7 +5,7 @@
  *
  * <p>A catalogue consists of a few {@link CatalogueFile}s of sorted {@link CatalogueRow}s, each
  * covering consecutive segments or a part of one segment. {@link CatalogueMaintainer} builds and
- * merges the files. See docs/internals/index-format.md#catalog for the format.
+ * merges the files. See docs/reference/index-format.md#catalog for the format.
  */
 @NullMarked
 package io.sierra.storage.catalogue;

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 
 /**
  * One cache line of an index file's blocked Bloom filter, which also stores the index of the line's
- * first entry. See docs/internals/index-format.md#bloom-filter for the bit layout.
+ * first entry. See docs/reference/index-format.md#bloom-filter for the bit layout.
  *
  * <p>The upper bits of a key's hash select its line, so sorted keys fill the lines in order. The
  * filter can therefore be written sequentially without buffering, and a key that passes is searched

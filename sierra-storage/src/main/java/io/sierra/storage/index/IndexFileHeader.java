@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /**
  * The first {@value #LENGTH} payload bytes of an index file, covered by the first block's checksum.
- * See docs/internals/index-format.md#index-header for the fields.
+ * See docs/reference/index-format.md#index-header for the fields.
  *
  * <p>The header is followed by {@link BloomFilterLine}s, entries ({@link EventEntry} or {@link
  * SeriesEntry}) and postings, each zero-padded to a multiple of {@value IndexBlock#ALIGNMENT}.

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Selects the index tables to use at startup: the largest complete runs, then the tables of
  * segments that no run covers, then part tables. See
- * docs/internals/recovery.md#missing-or-invalid-files for the rules.
+ * docs/reference/recovery.md#missing-or-invalid-files for the rules.
  */
 final class IndexTableRecovery {
     private static final Logger log = LoggerFactory.getLogger(IndexTableRecovery.class);

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 /**
  * Layout of a stream or partition index entry, which covers consecutive events in one segment.
  * After a gap, another entry with the same key follows. Entries are sorted by unsigned key, then by
- * first number. See docs/internals/index-format.md#partition-and-stream-entries for the fields.
+ * first number. See docs/reference/index-format.md#partition-and-stream-entries for the fields.
  */
 final class SeriesEntry {
     static final int KEY_HIGH_OFFSET = 0;

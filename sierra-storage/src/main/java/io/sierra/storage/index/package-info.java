@@ -21,7 +21,7 @@
  *   <li><b>In memory</b>: {@link OpenIndex} holds a {@link MemoryEventIndex} and two {@link
  *       MemorySeriesIndex}.
  *   <li><b>Files</b>: {@link IndexBuilder} writes them, and {@link EventIndexFile} and {@link
- *       SeriesIndexFile} read them. See docs/internals/index-format.md#index-files for the layout.
+ *       SeriesIndexFile} read them. See docs/reference/index-format.md#index-files for the layout.
  *   <li><b>Lookups</b>: {@link IndexSearcher} searches an {@link IndexSnapshot}, newest index
  *       first. {@link RecentStreamFilter} and {@link CandidateTableIterator} skip the tables that
  *       cannot contain the key.

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The head of a compressed segment file. The file consists of the head, the metadata, the groups of
  * records, and copies of the metadata and the head. The metadata is the segment header, the
- * dictionary and the table of groups. See docs/internals/file-format.md#compressed-segments.
+ * dictionary and the table of groups. See docs/reference/file-format.md#compressed-segments.
  *
  * @param dataEnd exclusive logical end of the frames
  * @param copyOffset physical offset of the copy of the metadata

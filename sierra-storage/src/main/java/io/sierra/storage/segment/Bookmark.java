@@ -10,7 +10,7 @@ import java.util.List;
 /**
  * A position from which recovery can resume a segment scan without reading earlier frames. It holds
  * the state that a checkpoint and its carried entries would hold if a new segment started there.
- * See docs/internals/index-format.md#parts-and-bookmarks for the encoding.
+ * See docs/reference/index-format.md#parts-and-bookmarks for the encoding.
  *
  * @param fileOffset offset of the next frame; all earlier bytes are durable
  * @param positions the committed log end of each non-empty partition

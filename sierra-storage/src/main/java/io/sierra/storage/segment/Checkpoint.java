@@ -9,7 +9,7 @@ import java.util.List;
 /**
  * The body of a segment's first frame: the committed log end of every non-empty partition in the
  * bucket, so that recovery need not read older segments. See
- * docs/internals/file-format.md#segment-checkpoint for the fields.
+ * docs/reference/file-format.md#segment-checkpoint for the fields.
  *
  * <p>Entries that were still uncommitted are carried over right after the checkpoint, and the high
  * half of the frame's transaction id holds their length in bytes. The segment counts as started

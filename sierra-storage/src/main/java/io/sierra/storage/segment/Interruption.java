@@ -6,7 +6,7 @@ package io.sierra.storage.segment;
  * <p>An unsynced write may be partly on disk; this torn write was never acknowledged. A durable
  * frame that fails verification is corruption, and may have been acknowledged. Every frame records
  * how far the segment was durable, so the largest such offset in any later valid frame decides. See
- * docs/internals/recovery.md#torn-write-or-corruption for the full rules.
+ * docs/reference/recovery.md#torn-write-or-corruption for the full rules.
  */
 public enum Interruption {
     /** The log ends here; nothing more was written. */

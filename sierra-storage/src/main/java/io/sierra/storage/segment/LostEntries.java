@@ -11,7 +11,7 @@ import java.util.List;
 /**
  * A range of permanently lost entries of one partition. A repair replaces them with a marker frame
  * once an operator accepts the loss, and the log continues after the marker. See
- * docs/internals/file-format.md#lost-and-gone-frames for the layout.
+ * docs/reference/file-format.md#lost-and-gone-frames for the layout.
  *
  * <p>Each affected partition gets its own marker. A marker without a body fits wherever an entry
  * was, and is zero-padded to the length that it replaces. It records the exact loss, because an

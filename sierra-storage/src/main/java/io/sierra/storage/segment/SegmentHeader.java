@@ -9,7 +9,7 @@ import java.util.UUID;
 
 /**
  * The first {@value #LENGTH_BYTES} bytes of a {@code data.evts} file, written once. See
- * docs/internals/file-format.md#segment-header for the fields.
+ * docs/reference/file-format.md#segment-header for the fields.
  */
 public record SegmentHeader(
         SegmentId segment,

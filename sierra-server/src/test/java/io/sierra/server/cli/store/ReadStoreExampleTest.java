@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that {@code docs/examples/read_store.py}, which was written from
- * docs/internals/file-format.md alone, can read the files of a real store.
+ * docs/reference/file-format.md alone, can read the files of a real store.
  */
 @SystemTest
 final class ReadStoreExampleTest {

@@ -2,7 +2,7 @@ package io.sierra.storage.io.internal;
 
 /**
  * Field offsets of an event within a frame body, where events are stored without padding. See
- * docs/internals/file-format.md#events for the meaning of the fields.
+ * docs/reference/file-format.md#events for the meaning of the fields.
  */
 public final class EventLayout {
     public static final int EVENT_ID_OFFSET = 0;

@@ -2,7 +2,7 @@ package io.sierra.storage.io.internal;
 
 /**
  * Field offsets of a frame header. A frame is one log entry, usually one transaction. See
- * docs/internals/file-format.md#frame-header for the meaning of the fields.
+ * docs/reference/file-format.md#frame-header for the meaning of the fields.
  *
  * <p>The checksums, {@code durableEnd} and {@code watermark} differ between replicas. All other
  * fields are identical everywhere and covered by the digest. A loss marker redefines the fields

@@ -5,7 +5,7 @@ import java.nio.ByteOrder;
 
 /**
  * The flags and number encodings of a record, which is the compressed form of one frame. See
- * docs/internals/file-format.md#compressed-segments.
+ * docs/reference/file-format.md#compressed-segments.
  */
 public final class RecordLayout {
     /** A longer frame is stored unchanged, so that readers can stream parts of the frame. */

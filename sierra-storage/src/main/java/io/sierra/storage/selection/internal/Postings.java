@@ -14,7 +14,7 @@ import java.util.zip.CRC32C;
 
 /**
  * Encodes and decodes the posting lists of a {@link Chunk}. See
- * docs/internals/index-format.md#selection-index for the format.
+ * docs/reference/index-format.md#selection-index for the format.
  */
 final class Postings {
     /** A directory entry holds a term, and the length and the checksum of its list. */
