@@ -23,6 +23,19 @@
       <artifactId>sierra-server</artifactId>
     </dependency>
     <dependency>
+      <!-- Makes Maven package the plugin archive before these tests run. -->
+      <groupId>io.sierra</groupId>
+      <artifactId>sierra-kafka-connect</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+      <version>4.4.0</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>com.zaxxer</groupId>
       <artifactId>HikariCP</artifactId>
       <scope>test</scope>

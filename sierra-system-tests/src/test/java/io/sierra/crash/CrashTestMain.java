@@ -129,7 +129,7 @@ final class CrashTestMain implements Callable<Integer> {
     private static void describe(Scenario scenario) {
         List<String> missing = scenario.missing();
         System.out.printf(
-                "%-18s %s%s%n",
+                "%-19s %s%s%n",
                 scenario.name(),
                 scenario.description(),
                 missing.isEmpty()

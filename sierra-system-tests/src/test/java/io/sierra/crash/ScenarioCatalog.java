@@ -141,6 +141,15 @@ final class ScenarioCatalog {
                             "SIGKILL of each node in turn while unpaid orders expire",
                             DeadlineScenario::run),
                     Scenario.of(
+                            "kafka",
+                            "SIGKILL of a Connect worker, a Kafka broker and a leader while 100,000"
+                                    + " events are published",
+                            KafkaConnectScenario::exactlyOnce),
+                    Scenario.of(
+                            "kafka-at-least-once",
+                            "like kafka, without exactly-once mode",
+                            KafkaConnectScenario::atLeastOnce),
+                    Scenario.of(
                             "backup",
                             "SIGKILL of a continuous backup, its S3 server and five nodes; restores"
                                     + " to random times",

@@ -97,10 +97,10 @@ final class ScenarioRunner {
     }
 
     static void print(List<Result> results, PrintStream out) {
-        out.printf("%n%-18s %-8s %8s  %s%n", "scenario", "result", "seconds", "");
+        out.printf("%n%-19s %-8s %8s  %s%n", "scenario", "result", "seconds", "");
         for (Result result : results) {
             out.printf(
-                    "%-18s %-8s %8.1f  %s%n",
+                    "%-19s %-8s %8.1f  %s%n",
                     result.name(),
                     result.outcome(),
                     result.millis() / 1e3,

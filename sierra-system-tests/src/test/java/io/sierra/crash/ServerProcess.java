@@ -112,10 +112,14 @@ final class ServerProcess implements AutoCloseable {
         return Files.isRegularFile(jar) ? jar.toString() : System.getProperty("java.class.path");
     }
 
-    /** Returns the server's build directory for the profile that built these tests. */
     private static Path buildOf(Path home) {
+        return buildOf(home, "sierra-server");
+    }
+
+    /** Returns a module's build directory for the profile that built these tests. */
+    static Path buildOf(Path home, String module) {
         boolean isQuick = System.getProperty("java.class.path").contains("/target/unchecked/");
-        return home.resolve(isQuick ? "sierra-server/target/unchecked" : "sierra-server/target");
+        return home.resolve(module).resolve(isQuick ? "target/unchecked" : "target");
     }
 
     private void readLog(Path logFile) {
