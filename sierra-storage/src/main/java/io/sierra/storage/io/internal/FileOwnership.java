@@ -5,7 +5,10 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -19,6 +22,9 @@ public final class FileOwnership {
 
     private static final ThreadLocal<@Nullable Path> DATA_DIRECTORY =
             new InheritableThreadLocal<>();
+
+    /** The data directories for which a failure was reported. */
+    private static final Set<Path> REPORTED = ConcurrentHashMap.newKeySet();
 
     private FileOwnership() {}
 
@@ -38,9 +44,27 @@ public final class FileOwnership {
                 copyOwner(created.toAbsolutePath().getParent(), created);
             }
         } catch (IOException e) {
-            // Mounts of SMB shares and S3 buckets have one fixed owner, and reject the change.
-            LoggerFactory.getLogger(FileOwnership.class)
-                    .debug("cannot change the owner of {}", created, e);
+            reportFailure(created, e);
+        }
+    }
+
+    /**
+     * Warns once, and only about the data directory: backup targets on SMB shares and S3 mounts
+     * have one fixed owner, and reject every change.
+     */
+    private static void reportFailure(Path file, IOException cause) {
+        Logger log = LoggerFactory.getLogger(FileOwnership.class);
+        Path data = DATA_DIRECTORY.get();
+        if (data != null
+                && file.toAbsolutePath().normalize().startsWith(data.toAbsolutePath().normalize())
+                && REPORTED.add(data)) {
+            log.warn(
+                    "cannot change the owner of new files ({}), so the server's user may be unable"
+                            + " to open them. Before you start the server, run: chown -R USER: {}",
+                    cause.getMessage(),
+                    data);
+        } else {
+            log.debug("cannot change the owner of {}", file, cause);
         }
     }
 
