@@ -424,16 +424,19 @@ final class VersionedImportTest {
                 pipe(
                         out -> {
                             out.println(rows.getFirst());
-                            for (int version = 1; version <= count + 1; version++) {
+                            for (int version = 1; version <= count; version++) {
                                 out.println(fresh + "," + version + ",N,same,,," + "x".repeat(50));
                             }
                             out.flush();
                             long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
-                            while (server.lastVersion(fresh) < 0) {
+                            while (server.lastVersion(fresh) < count - 1) {
                                 assertThat(deadline - System.nanoTime()).isPositive();
                                 PollingSupport.pause();
                             }
                             rows.stream().skip(1).forEach(out::println);
+                            // This line waits wherever a batch ends, because it follows a stored
+                            // stream.
+                            out.println(fresh + "," + (count + 1) + ",N,same,,,");
                         },
                         "--skip-bad");
 
@@ -550,7 +553,6 @@ final class VersionedImportTest {
     @EnabledOnOs({OS.LINUX, OS.MAC})
     void pipeThatBeginsWithoutAVersion_warnsThatItIsNotCompared(
             String option, boolean warns, @TempDir Path store) throws Exception {
-        // A store that has had a trim compares every pipe.
         try (TransferServerFixture own = new TransferServerFixture(store, false)) {
             own.importFrom(write("1a 2b"), "--map=payload=data");
             List<String> rows = new ArrayList<>(Files.readAllLines(write("3c")));
