@@ -5,19 +5,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.testing.IntegrationTest;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests import and export of streams that were trimmed in the source or in the target. */
@@ -70,6 +76,113 @@ final class ImportAfterTrimTest {
 
         CommandLineResult run = succeeds(importFrom(file, /* isPipe= */ true, "--append-older"));
         assertThat(run.out()).contains("2 new, 1 already there");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"601, 598 599 600", "10, 598 599"})
+    void waitingPipe_isStoredUpToABadLine_withoutItsExpiredLines(int goodLines, String stored)
+            throws IOException {
+        succeeds(importFrom(write("prices", 0, 600), /* isPipe= */ true));
+        trimTarget(2);
+        List<String> lines = new ArrayList<>(Files.readAllLines(write("prices", 0, 603)));
+        lines.add(goodLines, "{malformed");
+
+        CommandLineResult run = pipe(lines);
+
+        assertThat(run.exitCode()).isOne();
+        assertThat(run.out()).contains("1 failed");
+        assertThat(target.payloads("s")).containsExactly(stored.split(" "));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void waitingPipe_isStoredUpToAReadError(boolean hasVersions) throws IOException {
+        List<String> lines = new ArrayList<>(List.of(lineOfTrimmedStream(hasVersions)));
+        IntStream.range(0, 50).forEach(version -> lines.add(versionedLine(version, version)));
+        ByteArrayOutputStream gzip = new ByteArrayOutputStream();
+        try (OutputStream out = new GZIPOutputStream(gzip)) {
+            Files.copy(Files.write(directory.resolve("lines"), lines), out);
+        }
+        Path truncated =
+                Files.write(
+                        directory.resolve("truncated"),
+                        Arrays.copyOf(gzip.toByteArray(), gzip.size() - 4));
+
+        CommandLineResult run = importFrom(truncated, /* isPipe= */ true);
+
+        assertThat(run.exitCode()).isOne();
+        assertThat(run.err()).contains("waits for the end", "cannot be read from");
+        assertThat(target.payloads("s")).as(run.err()).hasSize(50);
+    }
+
+    @Test
+    void pipe_storesTheSnapshotsBeforeABadLine() throws IOException {
+        appendToSource("a", "b");
+        source.snapshot("s", ++clock);
+        List<String> lines = new ArrayList<>(Files.readAllLines(export()));
+        lines.add("{malformed");
+
+        assertThat(pipe(lines).exitCode()).isOne();
+
+        assertThat(target.snapshots("s")).containsExactly("ab");
+    }
+
+    @Test
+    void waitingPipe_acceptsARepeatedLine_evenAfterTheLineHasExpired() throws IOException {
+        List<String> lines =
+                List.of(
+                        lineOfTrimmedStream(/* hasVersion= */ false),
+                        versionedLine(0, 0),
+                        versionedLine(1, 1),
+                        versionedLine(1, 1),
+                        versionedLine(2, 2));
+
+        assertThat(succeeds(pipe(lines)).out()).contains("4 new, 1 already there");
+        assertThat(target.payloads("s")).containsExactly("0", "1", "2");
+
+        trimTarget(1);
+        succeeds(pipe(lines));
+        assertThat(target.payloads("s")).containsExactly("2");
+    }
+
+    @Test
+    void waitingPipe_isStoredUpToAConflictingVersion() throws IOException {
+        CommandLineResult run =
+                pipe(
+                        List.of(
+                                lineOfTrimmedStream(/* hasVersion= */ false),
+                                versionedLine(0, 0),
+                                versionedLine(0, 7),
+                                versionedLine(1, 1)));
+
+        assertThat(run.exitCode()).isOne();
+        assertThat(run.err()).contains("line 3: version 0 does not follow");
+        assertThat(target.payloads("s")).containsExactly("0");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void tombstones_applyToTheWaitingLinesOfAPipe(boolean startsWithVersion) throws IOException {
+        List<String> lines = eventsAndTheirTombstones();
+        lines.addFirst(lineOfTrimmedStream(startsWithVersion));
+
+        assertThat(succeeds(pipe(lines)).err())
+                .contains("omitted the contents of 2 lines")
+                .doesNotContain("already stored");
+
+        assertThat(target.payloads("s")).containsExactly("", "c");
+    }
+
+    @Test
+    void tombstonesAfterStoredLinesOfAPipe_areReportedWithARemedy() throws IOException {
+        List<String> lines = eventsAndTheirTombstones();
+
+        assertThat(succeeds(pipe(lines)).err())
+                .contains("repeat the import with --erase", "remove them with ETRIM");
+        assertThat(target.payloads("s")).containsExactly("a", "secret", "c");
+
+        succeeds(pipe(lines, "--erase"));
+        assertThat(target.payloads("s")).containsExactly("a", "", "c");
     }
 
     @Test
@@ -290,6 +403,35 @@ final class ImportAfterTrimTest {
         succeeds(target.importFrom(export(), "--erase"));
 
         assertThat(target.payloads("s")).containsExactly("", "newer");
+    }
+
+    /** Returns three events, a trim of the first, and an erasure of the second. */
+    private List<String> eventsAndTheirTombstones() throws IOException {
+        appendToSource("a", "secret", "c");
+        List<String> lines = new ArrayList<>(Files.readAllLines(export()));
+        source.call("ETRIM", "s", "KEEP", 2);
+        source.erase("s", 1);
+        lines.addAll(Files.readAllLines(export("--prefix", "$erased")));
+        return lines;
+    }
+
+    /** Trims a stream of the target, and returns a new line of that stream. */
+    private String lineOfTrimmedStream(boolean hasVersion) throws IOException {
+        target.append("old", "x", START_MILLIS);
+        target.append("old", "y", START_MILLIS);
+        target.call("ETRIM", "old", "KEEP", 1);
+        return "{\"stream\":\"old\",\"name\":\"E\"%s}"
+                .formatted(hasVersion ? ",\"stream_version\":3" : "");
+    }
+
+    private static String versionedLine(int version, int payload) {
+        return "{\"stream\":\"s\",\"name\":\"E\",\"stream_version\":%d,\"payload\":%d}"
+                .formatted(version, payload);
+    }
+
+    private CommandLineResult pipe(List<String> lines, String... options) throws IOException {
+        return importFrom(
+                Files.write(directory.resolve("lines"), lines), /* isPipe= */ true, options);
     }
 
     private void appendToSource(String... payloads) throws IOException {

@@ -18,6 +18,7 @@ final class DiskBackedQueue implements AutoCloseable {
     private final DataOutputStream out =
             new DataOutputStream(new BufferedOutputStream(file.output()));
     private @Nullable DataInputStream in;
+    private long added;
     private long size;
 
     DiskBackedQueue() throws IOException {}
@@ -39,6 +40,7 @@ final class DiskBackedQueue implements AutoCloseable {
         out.writeLong(event.partitionSequence());
         writeOptional(event.afterEventId());
         out.writeBoolean(item.hasDerivedId());
+        added++;
         size++;
     }
 
@@ -69,6 +71,12 @@ final class DiskBackedQueue implements AutoCloseable {
             items.add(item);
         }
         return items;
+    }
+
+    /** Puts back all lines that were taken. */
+    void rewind() {
+        in = null;
+        size = added;
     }
 
     private static ImportBatch.Item read(DataInputStream in) throws IOException {

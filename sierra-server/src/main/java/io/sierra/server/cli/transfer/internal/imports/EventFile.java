@@ -290,15 +290,18 @@ public final class EventFile implements AutoCloseable {
     }
 
     /** Waits until no other thread reads the input; see {@link PipeReader#awaitIdle}. */
-    void awaitIdle() throws IOException {
+    void awaitIdle() {
         try {
             Objects.requireNonNull(pipe).awaitIdle();
-        } catch (IOException e) {
-            throw recordFailure(e);
+        } catch (IOException _) {
+            // next() reaches the error after the records that precede the error.
         }
     }
 
-    /** Reads the next record, to which {@link #location} then refers. */
+    /**
+     * Reads the next record, to which {@link #location} then refers. A read error ends a pipe, so
+     * call {@link #requireNoReadError} after the end.
+     */
     ReadResult next() throws IOException {
         if (pipe != null) {
             return nextOf(pipe);
@@ -311,7 +314,7 @@ public final class EventFile implements AutoCloseable {
         }
     }
 
-    private ReadResult nextOf(PipeReader reader) throws IOException {
+    private ReadResult nextOf(PipeReader reader) {
         try {
             ReadResult result = reader.next();
             number =
@@ -322,7 +325,8 @@ public final class EventFile implements AutoCloseable {
                     };
             return result;
         } catch (IOException e) {
-            throw recordFailure(e);
+            var _ = recordFailure(e);
+            return new ReadResult.End();
         }
     }
 

@@ -34,6 +34,8 @@ final class ImportLineSelector {
     /** Created lazily, at the first line without an event id. */
     private @Nullable EventIdGenerator derivedIds;
 
+    private Consumer<ImportBatch.Item> tombstoneListener = _ -> {};
+
     private long skippedUserLines;
     private long skippedPolicyLines;
     private long skippedErasures;
@@ -77,10 +79,8 @@ final class ImportLineSelector {
         if (remapped.isDeadline()) {
             return new ImportBatch.Item(file.location(), remapped);
         }
-        EventLine surviving = prescan.tombstones().apply(file.location(), remapped);
-        if (surviving == null || surviving.isErased() != remapped.isErased()) {
-            deleted++;
-        }
+        EventLine surviving =
+                prescan.tombstones().apply(file.location(), remapped, this::countDeleted);
         EventLine selected = surviving == null ? null : select(surviving, line, file);
         return selected == null
                 ? null
@@ -129,6 +129,7 @@ final class ImportLineSelector {
         }
         if (ErasureImporter.isExpiryTombstone(event)) {
             skippedExpiries++;
+            tombstoneListener.accept(new ImportBatch.Item(file.location(), event));
             return null;
         }
         if (ErasureImporter.isErasureTombstone(event)) {
@@ -136,6 +137,7 @@ final class ImportLineSelector {
                 erasureImporter.add(file.location(), event, keyMapper);
             } else {
                 skippedErasures++;
+                tombstoneListener.accept(new ImportBatch.Item(file.location(), event));
             }
             return null;
         }
@@ -183,6 +185,16 @@ final class ImportLineSelector {
             return new EventIdGenerator("", keyRule);
         }
         return new EventIdGenerator(source, keyRule);
+    }
+
+    /** Sets the listener for the tombstones that are not applied to the store. */
+    void onTombstone(Consumer<ImportBatch.Item> listener) {
+        tombstoneListener = listener;
+    }
+
+    /** Counts a line that a tombstone of the same input deletes or erases. */
+    void countDeleted() {
+        deleted++;
     }
 
     ErasureImporter erasureImporter() {

@@ -67,7 +67,15 @@ final class ImportTombstoneIndex {
     }
 
     /** Returns the line, without contents if it was erased; null if it has expired. */
-    @Nullable EventLine apply(EventFile.Location location, EventLine line) {
+    @Nullable EventLine apply(EventFile.Location location, EventLine line, Runnable onDeleted) {
+        EventLine surviving = remainderOf(location, line);
+        if (surviving == null || surviving.isErased() != line.isErased()) {
+            onDeleted.run();
+        }
+        return surviving;
+    }
+
+    private @Nullable EventLine remainderOf(EventFile.Location location, EventLine line) {
         if (byStream.isEmpty() && prefixesByPartition.isEmpty()) {
             return line;
         }
@@ -86,6 +94,24 @@ final class ImportTombstoneIndex {
             }
         }
         return result;
+    }
+
+    /** Applies the tombstones to a batch; runs {@code onDeleted} for each line that they change. */
+    List<ImportBatch.Item> applyAll(List<ImportBatch.Item> items, Runnable onDeleted) {
+        List<ImportBatch.Item> surviving = new ArrayList<>(items.size());
+        for (ImportBatch.Item item : items) {
+            EventLine line = apply(item.location(), item.event(), onDeleted);
+            if (line != null) {
+                surviving.add(
+                        new ImportBatch.Item(
+                                item.location(),
+                                line,
+                                item.isAdjusted(),
+                                item.fraction(),
+                                item.hasDerivedId()));
+            }
+        }
+        return surviving;
     }
 
     private boolean isExpiredByPrefix(EventFile.Location location, EventLine line) {

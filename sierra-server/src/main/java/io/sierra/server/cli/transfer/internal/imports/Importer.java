@@ -59,14 +59,11 @@ public final class Importer implements AutoCloseable {
     private final Map<Integer, Long> ends = new HashMap<>();
     private final PositionMapping positions = new PositionMapping();
 
-    private final TrimmedStreamDetector trimmedStreams;
-    private @Nullable WaitingLines waiting;
-
-    /** The first line that waits for the end of a pipe, or null if no line waits. */
-    private EventFile.@Nullable Location firstWaiting;
+    /** Null if the whole input was validated before the import began. */
+    private @Nullable PipeScheduler pipe;
 
     /** Checks the versions of a pipe, which is not validated. */
-    private @Nullable LineConflicts pipeVersions;
+    private @Nullable PipeVersionCheck pipeVersions;
 
     /** The size of the largest payload or metadata that the server is known to accept. */
     private int acceptedBytes = 1 << 10;
@@ -124,7 +121,6 @@ public final class Importer implements AutoCloseable {
         this.guard = new StreamEndGuard(options, prescan);
         this.reimports = new ReimportDetector(input.modifiedMillis());
         this.snapshots = new SnapshotImporter(prescan, reimports, options);
-        this.trimmedStreams = new TrimmedStreamDetector(link);
         this.selector = newSelector(log::warn);
     }
 
@@ -155,7 +151,12 @@ public final class Importer implements AutoCloseable {
             input.makeRepeatable();
         }
         if (!input.isRepeatable()) {
-            pipeVersions = new LineConflicts(options, keyRule, 0, 1);
+            PipeTombstones tombstones = new PipeTombstones(keyRule, log);
+            selector.onTombstone(tombstones::add);
+            pipe =
+                    new PipeScheduler(
+                            input, link, log, guard, selector, tombstones, new PipeDestination());
+            pipeVersions = new PipeVersionCheck(options, keyRule, reimports, log);
             if (!isEmpty) {
                 input.recordIfVersioned();
                 needsPipeWarning = !input.isRecording();
@@ -165,17 +166,37 @@ public final class Importer implements AutoCloseable {
         return validate(isEmpty);
     }
 
-    /**
-     * Validates a pipe as a whole, because only all lines show how they relate to stored events.
-     */
-    private void validatePipe(EventFile file) throws IOException {
-        file.awaitIdle();
-        input.makeRepeatable();
-        pipeVersions = null;
-        if (!validate(/* isEmpty= */ false)) {
-            throw rejectPipe();
+    private final class PipeDestination implements PipeScheduler.Destination {
+        @Override
+        public void store(List<ImportBatch.Item> items) throws IOException {
+            sendOrDefer(items);
         }
-        firstWaiting = null;
+
+        @Override
+        public ImportTombstoneIndex validateCopy() throws IOException {
+            pipeVersions = null;
+            if (!validate(/* isEmpty= */ false)) {
+                throw rejectPipe();
+            }
+            return prescan.tombstones();
+        }
+
+        @Override
+        public void compare(WaitingLines lines) throws IOException {
+            if (!options.ignoresVersions()) {
+                lines.forEachBatch(new ExportGapCheck(link, log)::compare);
+            }
+            if (log.problems() > 0) {
+                failed += log.problems();
+                log.warn(StoreVersionCheck.REMEDY);
+                throw rejectPipe();
+            }
+            lines.forEachBatch(
+                    new ImportDryRun(link, prescan, reimports, /* canExpire= */ true)::compare);
+            if (!options.appendsOlder()) {
+                reimports.requireNewer(outcomeOfRejection());
+            }
+        }
     }
 
     private ImportAbortedException rejectPipe() {
@@ -293,12 +314,14 @@ public final class Importer implements AutoCloseable {
             while (sendNextBatch(file)) {
                 log.update(summary().total(), file);
             }
-            if (failed == 0 || options.skipsBad()) {
-                sendWaitingLines();
-                List<ImportBatch.Item> released;
-                while ((released = snapshots.release(link)) != null) {
-                    send(released);
-                }
+            boolean isAtBadLine = failed > 0 && !options.skipsBad();
+            if (pipe != null) {
+                pipe.finish(file, isAtBadLine);
+                sendDeferredSnapshots(); // a pipe is stored up to its first error
+            }
+            if (!isAtBadLine) {
+                file.requireNoReadError();
+                sendDeferredSnapshots();
                 erased = selector.erasureImporter().applyAll(link, log, this::onRejected);
                 importCheckpoints();
                 snapshots.report(log::warn);
@@ -307,11 +330,11 @@ public final class Importer implements AutoCloseable {
         } catch (ImportAbortedException _) {
             // The summary counts the line as failed.
         } finally {
-            if (firstWaiting != null) {
-                log.warn(firstWaiting + ": this line and all later lines were not stored");
+            if (pipe != null) {
+                pipe.report();
             }
             selector.report();
-            log.warn(snapshots.unreleased(), "snapshots were not imported");
+            log.warn(snapshots.notImported(), "snapshots were not imported");
             deadlines.report(log::warn);
             streamOrder.report(log);
             order.report(/* wasValidated= */ pipeVersions == null);
@@ -332,6 +355,13 @@ public final class Importer implements AutoCloseable {
                     skipped,
                     "lines were skipped: a later line of their stream is already stored, so they"
                             + " were imported before and have expired");
+        }
+    }
+
+    private void sendDeferredSnapshots() throws IOException {
+        List<ImportBatch.Item> released;
+        while ((released = snapshots.release(link)) != null) {
+            send(released);
         }
     }
 
@@ -362,84 +392,24 @@ public final class Importer implements AutoCloseable {
         try {
             return fill(items, file);
         } finally {
-            flush(items, file);
-        }
-    }
-
-    private void flush(List<ImportBatch.Item> unsent, EventFile file) throws IOException {
-        List<ImportBatch.Item> items = List.copyOf(unsent);
-        unsent.clear();
-        if (waiting != null) {
-            waiting.add(items);
-        } else if (input.isRepeatable()) {
-            sendOrDefer(items);
-        } else {
-            sendFromPipe(items, file);
-        }
-    }
-
-    /** Sends lines up to the first line that has to wait for the end of the pipe. */
-    private void sendFromPipe(List<ImportBatch.Item> items, EventFile file) throws IOException {
-        List<ImportBatch.Item> ready = items.subList(0, trimmedStreams.countUntrimmed(items));
-        if (input.isRecording() && guard.followsOtherEvents(ready, link)) {
-            announceWait(
-                    items.getFirst(),
-                    "the input has streams that are already in the store",
-                    "compare them; --ignore-versions stores the lines as they arrive");
-            validatePipe(file);
-            sendOrDefer(items);
-            return;
-        }
-        sendOrDefer(ready);
-        List<ImportBatch.Item> rest = items.subList(ready.size(), items.size());
-        if (rest.isEmpty()) {
-            return;
-        }
-        String stream = ControlCharacters.escape(rest.getFirst().event().stream());
-        announceWait(
-                rest.getFirst(),
-                "stream " + stream + " was trimmed (or the user may not run ESLIFE)",
-                "skip the lines that were imported before; to store the new lines, stop the"
-                        + " producer, not the import");
-        if (input.isRecording()) {
-            validatePipe(file);
-            sendOrDefer(rest);
-        } else {
-            waiting = new WaitingLines(link, options, reimports, log);
-            waiting.add(rest);
-        }
-    }
-
-    private void announceWait(ImportBatch.Item first, String cause, String purpose) {
-        firstWaiting = first.location();
-        log.warn(
-                "%s: %s, so the import waits for the end of the input to %s"
-                        .formatted(firstWaiting, cause, purpose));
-    }
-
-    private void sendWaitingLines() throws IOException {
-        if (waiting == null) {
-            return;
-        }
-        if (log.problems() > 0) {
-            failed += log.problems();
-            log.warn(StoreVersionCheck.REMEDY);
-            throw rejectPipe();
-        }
-        if (!options.appendsOlder()) {
-            reimports.requireNewer(outcomeOfRejection());
-        }
-        firstWaiting = null;
-        input.allowExit();
-        List<ImportBatch.Item> items;
-        while (!(items = waiting.takeBatch()).isEmpty()) {
-            sendOrDefer(items);
+            if (pipe == null) {
+                sendOrDefer(items);
+            } else {
+                pipe.accept(items, file);
+            }
         }
     }
 
     private void sendOrDefer(List<ImportBatch.Item> items) throws IOException {
         List<ImportBatch.Item> ready = new ArrayList<>(items.size());
         for (ImportBatch.Item item : items) {
+            if (pipeVersions != null && !pipeVersions.advances(item)) {
+                send(ready);
+                ready.clear();
+                if (!pipeVersions.isRepeat(item, link)) {
+                    throw rejectVersion(item);
+                }
+            }
             if (!snapshots.defer(item)) {
                 ready.add(item);
             }
@@ -471,7 +441,6 @@ public final class Importer implements AutoCloseable {
         try {
             ImportBatch.Item item = selector.itemOf(line, file);
             if (item != null && !deadlines.defer(item)) {
-                checkVersion(item, items, file);
                 if (isErasureTarget(item.event())) {
                     selector.erasureImporter().onRead(item.event());
                 }
@@ -483,32 +452,14 @@ public final class Importer implements AutoCloseable {
         }
     }
 
-    /** Ends the import of a pipe at a version that goes back, unless its event is stored. */
-    private void checkVersion(ImportBatch.Item item, List<ImportBatch.Item> unsent, EventFile file)
-            throws IOException {
-        EventLine line = item.event();
-        if (pipeVersions == null || !options.checksVersionOf(line)) {
-            return;
-        }
-        if (pipeVersions.sizeBytes() > ImportValidator.TABLE_BYTES) {
-            log.warn(
-                    item.location()
-                            + ": too many streams to compare further versions with earlier lines;"
-                            + " import a file instead of a pipe");
-            pipeVersions = new LineConflicts(options, keyRule, 0, 1);
-        }
-        if (!pipeVersions.advances(line)) {
-            flush(unsent, file);
-            if (!input.isRepeatable() && !ExistingEventIdProbe.isStored(line, link)) {
-                failed++;
-                throw new CommandFailedException(
-                        "%s: version %d does not follow the earlier lines of its stream: %s"
-                                .formatted(
-                                        item.location(),
-                                        line.streamVersion(),
-                                        LineConflicts.REMEDY));
-            }
-        }
+    private CommandFailedException rejectVersion(ImportBatch.Item item) {
+        failed++;
+        return new CommandFailedException(
+                "%s: version %d does not follow the earlier lines of its stream: %s"
+                        .formatted(
+                                item.location(),
+                                item.event().streamVersion(),
+                                LineConflicts.REMEDY));
     }
 
     private void send(List<ImportBatch.Item> items) throws IOException {
@@ -617,7 +568,7 @@ public final class Importer implements AutoCloseable {
     public void close() throws IOException {
         try (deadlines;
                 positions;
-                WaitingLines _ = waiting) {
+                PipeScheduler _ = pipe) {
             snapshots.close();
         }
     }

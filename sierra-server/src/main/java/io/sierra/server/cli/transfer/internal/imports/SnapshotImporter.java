@@ -53,6 +53,7 @@ final class SnapshotImporter implements AutoCloseable {
 
     private @Nullable DiskBackedQueue deferred;
     private long skipped;
+    private long mismatched;
 
     SnapshotImporter(ImportPrescan prescan, ReimportDetector reimports, ImportOptions options) {
         this.prescan = prescan;
@@ -130,9 +131,9 @@ final class SnapshotImporter implements AutoCloseable {
         return released;
     }
 
-    /** Returns the number of deferred snapshots that were not released. */
-    long unreleased() {
-        return deferred == null ? 0 : deferred.size();
+    /** Returns the number of deferred snapshots that were not released, or need --renumber. */
+    long notImported() {
+        return mismatched + (deferred == null ? 0 : deferred.size());
     }
 
     private static SnapshotLine snapshotOf(ImportBatch.Item item) {
@@ -153,6 +154,7 @@ final class SnapshotImporter implements AutoCloseable {
                 return snapshot.line();
             }
             needingRenumber.add(stream);
+            mismatched++;
             return null;
         }
         Long version = snapshot.hasVersion() ? newVersionOf(snapshot, newest, bounds) : null;

@@ -1,6 +1,5 @@
 package io.sierra.server.cli.transfer.internal.imports;
 
-import io.sierra.server.cli.transfer.internal.remote.ReconnectingClient;
 import java.io.IOException;
 import java.util.List;
 
@@ -9,20 +8,11 @@ import java.util.List;
  * because any later line may show {@link ReimportDetector} that they were imported before.
  */
 final class WaitingLines implements AutoCloseable {
+    private final ImportTombstoneIndex tombstones;
     private final DiskBackedQueue queue;
-    private final ImportDryRun dryRun;
-    private final ExportGapCheck gaps;
-    private final boolean checksGaps;
 
-    WaitingLines(
-            ReconnectingClient link,
-            ImportOptions options,
-            ReimportDetector reimports,
-            ImportLog log)
-            throws IOException {
-        dryRun = new ImportDryRun(link, new ImportPrescan(), reimports, /* canExpire= */ true);
-        gaps = new ExportGapCheck(link, log);
-        checksGaps = !options.ignoresVersions();
+    WaitingLines(ImportTombstoneIndex tombstones) throws IOException {
+        this.tombstones = tombstones;
         try {
             queue = new DiskBackedQueue();
         } catch (IOException e) {
@@ -30,12 +20,8 @@ final class WaitingLines implements AutoCloseable {
         }
     }
 
-    /** Compares lines with the store, and keeps them in a temporary file. */
+    /** Keeps lines in a temporary file. */
     void add(List<ImportBatch.Item> items) throws IOException {
-        dryRun.compare(items);
-        if (checksGaps) {
-            gaps.compare(items);
-        }
         try {
             for (ImportBatch.Item item : items) {
                 queue.add(item);
@@ -45,9 +31,25 @@ final class WaitingLines implements AutoCloseable {
         }
     }
 
-    /** Removes and returns the next batch of lines, which is empty at the end. */
-    List<ImportBatch.Item> takeBatch() throws IOException {
-        return queue.takeBatch();
+    /** Makes a pass over all lines, with the tombstones applied. */
+    void forEachBatch(ImportLineSelector.BatchHandler handler) throws IOException {
+        forEachBatch(Long.MAX_VALUE, () -> {}, handler);
+    }
+
+    /** Makes a pass up to a line number; see {@link ImportTombstoneIndex#applyAll}. */
+    void forEachBatch(long lastLine, Runnable onDeleted, ImportLineSelector.BatchHandler handler)
+            throws IOException {
+        queue.rewind();
+        while (true) {
+            List<ImportBatch.Item> items =
+                    queue.takeBatch().stream()
+                            .filter(item -> item.location().lineNumber() <= lastLine)
+                            .toList();
+            if (items.isEmpty()) {
+                return;
+            }
+            handler.accept(tombstones.applyAll(items, onDeleted));
+        }
     }
 
     @Override
