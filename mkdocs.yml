@@ -57,6 +57,8 @@ extra:
   redirects:
     cluster.md: operate/cluster.md
     damage.md: operate/corruption.md
+    develop/filter-rollbacks.md: reference/consumer-groups.md
+    java/spring-configuration.md: reference/spring-configuration.md
     operations.md: operate/deploy.md
     security.md: operate/security.md
     internals/data-directory.md: reference/data-directory.md
@@ -72,7 +74,6 @@ nav:
   - Start:
       - index.md
       - start/install.md
-      - start/quickstart.md
       - start/tutorial.md
       - repository/CHANGELOG.md
   - Concepts:
@@ -88,21 +89,25 @@ nav:
           - develop/python.md
           - develop/typescript.md
           - develop/go.md
-      - develop/concurrency-and-retries.md
-      - develop/transactions.md
-      - develop/rules-across-entities.md
-      - develop/unique-values.md
-      - develop/reading-events.md
-      - develop/subscriptions.md
-      - develop/feed.md
-      - develop/read-models.md
-      - develop/consumer-groups.md
-      - develop/filter-rollbacks.md
-      - develop/deadlines.md
-      - operate/kafka.md
-      - develop/redis-libraries.md
-      - develop/redis-streams.md
-      - develop/redis-streams-groups.md
+      - Decide:
+          - develop/rules-across-entities.md
+          - develop/unique-values.md
+          - develop/deadlines.md
+      - Follow:
+          - develop/feed.md
+          - develop/read-models.md
+          - operate/kafka.md
+      - Work:
+          - develop/consumer-groups.md
+      - Plain commands and Redis Streams:
+          - start/quickstart.md
+          - develop/redis-libraries.md
+          - develop/concurrency-and-retries.md
+          - develop/transactions.md
+          - develop/reading-events.md
+          - develop/subscriptions.md
+          - develop/redis-streams.md
+          - develop/redis-streams-groups.md
   - Java:
       - java/client.md
       - java/events.md
@@ -116,7 +121,6 @@ nav:
       - java/deleting-events.md
       - java/testing.md
       - java/spring.md
-      - java/spring-configuration.md
       - java/axon.md
       - java/embedding.md
   - Operate:
@@ -154,6 +158,10 @@ nav:
       - Commands:
           - reference/commands/index.md # hooks.py adds the other command pages
       - reference/protocol.md
+      - reference/feed.md
+      - reference/consumer-groups.md
+      - reference/java-client.md
+      - reference/spring-configuration.md
       - reference/redis-compatibility.md
       - reference/errors.md
       - reference/configuration.md

@@ -3,7 +3,6 @@ package io.sierra.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,13 +24,9 @@ class SpringManualTest {
                 }
             }
         }
-        StringBuilder manual = new StringBuilder();
-        try (DirectoryStream<Path> pages =
-                Files.newDirectoryStream(Path.of("../docs/java"), "spring*.md")) {
-            for (Path page : pages) {
-                manual.append(Files.readString(page));
-            }
-        }
+        String manual =
+                Files.readString(Path.of("../docs/java/spring.md"))
+                        + Files.readString(Path.of("../docs/reference/spring-configuration.md"));
         List<String> examples =
                 EXAMPLE.matcher(manual).results().map(example -> example.group(1)).toList();
         assertThat(examples)

@@ -148,7 +148,7 @@ class SubscriptionDocsTest {
         assertThat(commands)
                 .contains(
                         "EERASE order-7 12 12",
-                        "EGROUP billing FROM START",
+                        "EGROUP receipts FROM START",
                         "ERETAIN CLOCK 2026-12-27");
     }
 
@@ -260,7 +260,10 @@ class SubscriptionDocsTest {
         try (Stream<Path> guides = Files.list(DOCS.resolve("develop"))) {
             return Stream.concat(
                             guides.sorted(),
-                            Stream.of("reference/protocol.md", "reference/redis-compatibility.md")
+                            Stream.of(
+                                            "reference/consumer-groups.md",
+                                            "reference/protocol.md",
+                                            "reference/redis-compatibility.md")
                                     .map(DOCS::resolve))
                     .toList();
         }

@@ -1,0 +1,91 @@
+"""A shop on SierraDB: the program of the tutorial."""
+
+import os
+import signal
+import sqlite3
+import sys
+import threading
+from datetime import timedelta
+from pathlib import Path
+
+from sierradb import Event, Filter, NewEvent, Park, Store, Transaction
+
+store = Store.connect(os.environ.get("STORE_URL", "redis://127.0.0.1:9090"))
+
+
+def stream_of(number: str) -> str:
+    return "order-{" + number + "}"
+
+
+def place(tx: Transaction, order: str, due: timedelta) -> str:
+    if tx.read(order):
+        return "the order exists"
+    tx.append(order, NewEvent("OrderPlaced", {"total": 12}))
+    tx.set_deadline(order, due, NewEvent("OrderExpired"))
+    return "placed"
+
+
+def pay(tx: Transaction, order: str) -> str:
+    if [event.name for event in tx.read(order)] != ["OrderPlaced"]:
+        return "the order is not open"
+    tx.append(order, NewEvent("OrderPaid"))
+    return "paid"
+
+
+def handle_payment(number: str, request_id: str) -> None:
+    key = "request:{" + number + "}:" + request_id
+    outcome = store.execute(lambda tx: pay(tx, stream_of(number)), key=key)
+    print(outcome.result)
+
+
+def catch_up(db: sqlite3.Connection) -> int:
+    applied = 0
+    (token,) = db.execute("SELECT token FROM checkpoint").fetchone()
+    for page in store.follow(token, Filter(prefixes=["order-"])):
+        with db:  # One transaction stores the rows and the token.
+            for event in page.events:
+                db.execute("REPLACE INTO orders VALUES (?, ?)", (event.stream, event.name))
+            db.execute("UPDATE checkpoint SET token = ?", (page.token,))
+        applied += len(page.events)
+        if page.caught_up:  # A service would keep following.
+            break
+    return applied
+
+
+def list_orders() -> None:
+    db = sqlite3.connect("orders.db")
+    db.execute("CREATE TABLE IF NOT EXISTS orders (stream TEXT PRIMARY KEY, status TEXT)")
+    db.execute("CREATE TABLE IF NOT EXISTS checkpoint AS SELECT '' AS token")
+    print("new events:", catch_up(db))
+    for stream, status in db.execute("SELECT stream, status FROM orders ORDER BY stream"):
+        print(stream, status)
+
+
+def send_receipt(event: Event) -> None:
+    outbox = Path("outbox")
+    if not outbox.is_dir():
+        print("no outbox for", event.stream, flush=True)
+        raise Park("the directory outbox is missing")
+    (outbox / f"{event.id}.txt").write_text(f"Thank you for {event.stream}.\n", encoding="utf-8")
+    print("receipt for", event.stream, flush=True)
+
+
+def run_worker() -> None:
+    stop = threading.Event()
+    signal.signal(signal.SIGINT, lambda *_: stop.set())
+    signal.signal(signal.SIGTERM, lambda *_: stop.set())
+    store.work("receipts", handler=send_receipt, filter=Filter(names=["OrderPaid"]), max_deliveries=5, stop=stop)
+
+
+if __name__ == "__main__":
+    match sys.argv[1:]:
+        case ["place", number, seconds] if seconds.isdecimal():
+            print(store.decide(place, stream_of(number), timedelta(seconds=int(seconds))))
+        case ["pay", number, request_id]:
+            handle_payment(number, request_id)
+        case ["list"]:
+            list_orders()
+        case ["work"]:
+            run_worker()
+        case _:
+            sys.exit("usage: place NUMBER SECONDS | pay NUMBER REQUEST_ID | list | work")
