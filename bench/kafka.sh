@@ -13,10 +13,16 @@ set -euo pipefail
 . "$root/bin/find-jdk.sh"
 kafka=$root/sierra-system-tests/kafka
 kafka_port=$((sierra_port + 1))
+kafka_pids=()
 
 start_kafka() { # broker or worker, settings
   "$kafka/run" "$1" "$work" "$kafka_port" "${@:2}" >"$work/$1.log" 2>&1 &
-  pids=("$!" "${pids[@]}") # the worker must stop before the broker
+  kafka_pids+=("$!")
+}
+
+# A graceful stop of the worker hangs if an interrupt has already stopped the broker.
+kill_kafka() {
+  { kill -KILL "${kafka_pids[@]}" && wait "${kafka_pids[@]}"; } 2>/dev/null || true
 }
 
 require redis-benchmark redis-cli unzip
@@ -30,6 +36,7 @@ start_sierradb
 events=$((${EVENTS:-1000000} / 20 * 20)) # whole pipelines
 measure "$sierra_port" -c 50 -P 20 -n "$events" -r 10000 \
   EAPPEND order-__rand_int__ OrderPlaced PAYLOAD "$(printf '%0128d' 0)" METADATA '{"user":"__rand_int__"}' >/dev/null
+trap 'kill_kafka; clean_up' EXIT
 start_kafka broker
 start_kafka worker "exactly.once.source.support=${EXACTLY_ONCE:-enabled}"
 
