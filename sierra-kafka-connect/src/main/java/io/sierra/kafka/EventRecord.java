@@ -11,7 +11,7 @@ import org.apache.kafka.connect.source.SourceRecord;
 /** The Kafka record of an event. It has no timestamp, or retention would delete old history. */
 final class EventRecord extends SourceRecord {
     /** An upper bound for Kafka's framing, the header names, and the headers of bounded length. */
-    private static final int FRAMING_BYTES = 400;
+    private static final int FRAMING_BYTES = 450;
 
     /** An estimate of the objects that the task, Connect and the producer keep for a record. */
     private static final int OBJECT_BYTES = 1_500;
@@ -33,6 +33,7 @@ final class EventRecord extends SourceRecord {
                 .addString("sierra.event_id", event.id())
                 .addString("sierra.event_name", event.name())
                 .addLong("sierra.stream_version", event.version())
+                .addString("sierra.partition_key", event.partitionKey())
                 .addString("sierra.transaction_id", event.transactionId())
                 .addLong("sierra.timestamp", event.timestampMillis());
         long metadataBytes = addMetadata(event.metadata());

@@ -18,7 +18,8 @@ record FeedEvent(
         String stream,
         String name,
         byte[] metadata,
-        byte[] payload) {
+        byte[] payload,
+        String partitionKey) {
 
     /** The server's names for the components, in the same order. */
     static final List<String> FIELDS =
@@ -32,7 +33,8 @@ record FeedEvent(
                     "stream_id",
                     "event_name",
                     "metadata",
-                    "payload");
+                    "payload",
+                    "partition_key");
 
     static FeedEvent parse(List<RespValue> values) throws IOException {
         return new FeedEvent(
@@ -45,7 +47,8 @@ record FeedEvent(
                 values.get(6).toString(),
                 values.get(7).toString(),
                 bytesOf(values.get(8)),
-                bytesOf(values.get(9)));
+                bytesOf(values.get(9)),
+                values.get(10).toString());
     }
 
     /** The contents of an erased event are null in the reply. */

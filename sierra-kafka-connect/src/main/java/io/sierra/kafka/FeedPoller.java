@@ -97,15 +97,15 @@ final class FeedPoller implements AutoCloseable {
             LOG.warn("Cannot read from the store; retrying: {}", StoreErrors.messageOf(failure));
             pauseMillis = MAX_WAIT_MILLIS;
         } else if (!StoreErrors.isDiverged(failure)) {
-            throw StoreErrors.explain(failure);
+            throw new ConnectException(StoreErrors.explain(failure).getMessage(), failure);
         } else if (offsets != null && !token.equals(offsets.token())) {
             token = offsets.token(); // the store may have lost only events that were not published
         } else {
             // The rest of the server's message is a remedy for read models.
             String cause = StoreErrors.messageOf(failure).split(";", 2)[0];
             throw new ConnectException(
-                    "The store was restored or replaced, and Kafka has events that the store no longer has (%s). %s"
-                            .formatted(cause, SourceOffsets.RESET_REMEDY));
+                    "Kafka has events that the store lacks (%s). The store was restored, or %s names another store. %s"
+                            .formatted(cause, SourceConfig.ADDRESSES, SourceOffsets.RESET_REMEDY));
         }
     }
 

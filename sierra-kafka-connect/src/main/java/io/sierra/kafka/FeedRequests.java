@@ -23,13 +23,22 @@ final class FeedRequests {
     /** Requests an empty page, whose token has the filter hash and the partition count. */
     CompletableFuture<FeedPage> latest() {
         return checkTombstoneAccess().thenCompose(unused -> send("FROM", "LATEST"));
-}
+    }
 
-/** Without {@code ERASURES}, the server silently omits tombstones that the user cannot read. */
-private CompletableFuture<RespValue> checkTombstoneAccess() {
-if (!config.publishesDeletions() || !config.getList(SourceConfig.STREAM_PREFIXES).isEmpty()) { return CompletableFuture.completedFuture(new RespValue.Null()); }
-return client.command("EFEED", "FROM", "LATEST", "STREAMPREFIX", SystemStreamKind.ERASED.id(), "ERASURES");
-}
+    /** Without {@code ERASURES}, the server silently omits tombstones that the user cannot read. */
+    private CompletableFuture<RespValue> checkTombstoneAccess() {
+        if (!config.publishesDeletions()
+                || !config.getList(SourceConfig.STREAM_PREFIXES).isEmpty()) {
+            return CompletableFuture.completedFuture(new RespValue.Null());
+        }
+        return client.command(
+                "EFEED",
+                "FROM",
+                "LATEST",
+                "STREAMPREFIX",
+                SystemStreamKind.ERASED.id(),
+                "ERASURES");
+    }
 
     CompletableFuture<FeedPage> after(String token) {
         return send("AFTER", token, "NAME", config.consumerName(), "COUNT", PAGE_EVENTS);
@@ -39,9 +48,11 @@ return client.command("EFEED", "FROM", "LATEST", "STREAMPREFIX", SystemStreamKin
         List<Object> words = new ArrayList<>(List.of(options));
         List<String> prefixes = config.getList(SourceConfig.STREAM_PREFIXES);
         List<String> names = new ArrayList<>(config.getList(SourceConfig.EVENT_NAMES));
-if (config.publishesDeletions() && !prefixes.isEmpty()) { words.add("ERASURES"); }
-else if (config.publishesDeletions() && !names.isEmpty()) { names.addAll(SystemStreamKind.ERASED.eventNames()); // ERASURES needs a prefix
-}
+        if (config.publishesDeletions() && !prefixes.isEmpty()) {
+            words.add("ERASURES");
+        } else if (config.publishesDeletions() && !names.isEmpty()) {
+            names.addAll(SystemStreamKind.ERASED.eventNames()); // ERASURES needs a prefix
+        }
         for (String prefix : prefixes) {
             words.addAll(List.of("STREAMPREFIX", prefix));
         }

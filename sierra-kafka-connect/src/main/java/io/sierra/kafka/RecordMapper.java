@@ -14,13 +14,13 @@ final class RecordMapper {
     private final String topic;
     private final String deletionsTopic;
     private final StreamPrefixes prefixes;
-private final List<String> names;
+    private final List<String> names;
 
     RecordMapper(SourceConfig config) {
         topic = config.getString(SourceConfig.TOPIC);
         deletionsTopic = config.getString(SourceConfig.DELETIONS_TOPIC);
         names = config.getList(SourceConfig.EVENT_NAMES);
-prefixes = new StreamPrefixes(config.getList(SourceConfig.STREAM_PREFIXES));
+        prefixes = new StreamPrefixes(config.getList(SourceConfig.STREAM_PREFIXES));
     }
 
     /** Returns the records of the events to publish, and advances the offsets past these events. */
@@ -35,7 +35,7 @@ prefixes = new StreamPrefixes(config.getList(SourceConfig.STREAM_PREFIXES));
             } else if (kind == SystemStreamKind.ERASED && !deletionsTopic.isEmpty()) {
                 String stream =
                         MetadataJsonCodec.read(new String(event.payload(), UTF_8)).get("stream");
-                if (stream != null && isPublished(stream)) {
+                if (stream != null && isSelectedStream(stream)) {
                     records.add(
                             new EventRecord(event, offsets.advance(event), deletionsTopic, stream));
                 }
@@ -45,9 +45,13 @@ prefixes = new StreamPrefixes(config.getList(SourceConfig.STREAM_PREFIXES));
     }
 
     /** Checks the name again, because the request may also select the names of tombstones. */
-private boolean isPublished(FeedEvent event) { return !event.isErased() && !isSnapshotStream(event.stream()) && (names.isEmpty() || names.contains(event.name())); }
+    private boolean isPublished(FeedEvent event) {
+        return !event.isErased()
+                && !isSnapshotStream(event.stream())
+                && (names.isEmpty() || names.contains(event.name()));
+    }
 
-private boolean isPublished(String stream) {
+    private boolean isSelectedStream(String stream) {
         return prefixes.match(stream)
                 && SystemStreamKind.of(stream) == null
                 && !isSnapshotStream(stream);

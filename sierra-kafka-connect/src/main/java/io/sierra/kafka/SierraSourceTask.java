@@ -25,6 +25,7 @@ public final class SierraSourceTask extends SourceTask {
 
     private final Queue<EventRecord> unsent = new ArrayDeque<>();
     private @Nullable FeedPoller poller;
+    private @Nullable Thread taskThread;
     private int maxRecordBytes;
 
     @Override
@@ -35,6 +36,7 @@ public final class SierraSourceTask extends SourceTask {
     @Override
     public void start(Map<String, String> settings) {
         SourceConfig config = new SourceConfig(settings);
+        taskThread = Thread.currentThread();
         maxRecordBytes = config.maxRecordBytes();
         poller = new FeedPoller(config, context.offsetStorageReader());
     }
@@ -77,6 +79,18 @@ public final class SierraSourceTask extends SourceTask {
     @Override
     public void commitRecord(SourceRecord record, @Nullable RecordMetadata metadata) {
         unacknowledgedBytes.addAndGet(-((EventRecord) record).heapBytes());
+    }
+
+    /**
+     * An exactly-once worker commits on the task's thread, when no record is in flight. If
+     * transformations have dropped all records, the worker acknowledges none of them. Other workers
+     * commit on a timer thread, which proves nothing about the records in flight.
+     */
+    @Override
+    public void commit() {
+        if (Thread.currentThread().equals(taskThread)) {
+            unacknowledgedBytes.set(0);
+        }
     }
 
     @Override

@@ -11,7 +11,6 @@ import java.util.regex.Pattern;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.Importance;
-import org.apache.kafka.common.config.ConfigDef.Type;
 import org.jspecify.annotations.Nullable;
 
 /** The connector's settings. */
@@ -32,6 +31,7 @@ final class SourceConfig extends AbstractConfig {
     // Settings that Kafka Connect defines.
     static final String MAX_REQUEST_SIZE = "producer.override.max.request.size";
     private static final String NAME = "name";
+    private static final String TRANSACTION_BOUNDARY = "transaction.boundary";
     private static final String ERRORS_TOLERANCE = "errors.tolerance";
 
     private static final int DEFAULT_MAX_REQUEST_SIZE = 1 << 20;
@@ -46,12 +46,20 @@ final class SourceConfig extends AbstractConfig {
                     !name.startsWith("sierra.") || values().containsKey(name),
                     name,
                     "unknown setting; the connector has " + definition().names());
+            require(
+                    !values().containsKey("sierra." + name),
+                    name,
+                    "did you mean sierra." + name + "?");
         }
         require(
                 !connectSetting(ERRORS_TOLERANCE).equalsIgnoreCase("all"),
                 ERRORS_TOLERANCE,
                 "must be 'none', because 'all' makes Kafka Connect skip the events that it cannot"
                         + " publish");
+        require(
+                !connectSetting(TRANSACTION_BOUNDARY).equalsIgnoreCase("interval"),
+                TRANSACTION_BOUNDARY,
+                "must be 'poll', because Kafka Connect keeps all uncommitted records in memory");
         require(
                 connectSetting(NAME).getBytes(UTF_8).length <= MAX_NAME_BYTES,
                 NAME,
@@ -77,84 +85,84 @@ final class SourceConfig extends AbstractConfig {
         return new ConfigDef()
                 .define(
                         ADDRESSES,
-                        Type.LIST,
+                        ConfigDef.Type.LIST,
                         ConfigDef.NO_DEFAULT_VALUE,
                         SourceConfig::checkAddresses,
                         Importance.HIGH,
                         "The nodes of the store, as host:port.")
                 .define(
                         TOPIC,
-                        Type.STRING,
+                        ConfigDef.Type.STRING,
                         ConfigDef.NO_DEFAULT_VALUE,
                         SourceConfig::checkTopic,
                         Importance.HIGH,
                         "The topic for events.")
                 .define(
                         DELETIONS_TOPIC,
-                        Type.STRING,
+                        ConfigDef.Type.STRING,
                         "",
                         SourceConfig::checkOptionalTopic,
                         Importance.MEDIUM,
                         "The topic for erasures and trims. By default, they are not published.")
                 .define(
                         STREAM_PREFIXES,
-                        Type.LIST,
+                        ConfigDef.Type.LIST,
                         "",
                         SourceConfig::checkList,
                         Importance.MEDIUM,
                         "Publishes only streams whose id starts with one of these prefixes.")
                 .define(
                         EVENT_NAMES,
-                        Type.LIST,
+                        ConfigDef.Type.LIST,
                         "",
                         SourceConfig::checkList,
                         Importance.MEDIUM,
                         "Publishes only events with one of these names.")
                 .define(
                         USERNAME,
-                        Type.STRING,
+                        ConfigDef.Type.STRING,
                         "default",
                         notNull,
                         Importance.MEDIUM,
                         "The user that reads the events.")
                 .define(
                         PASSWORD,
-                        Type.PASSWORD,
+                        ConfigDef.Type.PASSWORD,
                         "",
                         notNull,
                         Importance.MEDIUM,
                         "The user's password.")
                 .define(
                         TLS_ENABLED,
-                        Type.BOOLEAN,
+                        ConfigDef.Type.BOOLEAN,
                         false,
                         notNull,
                         Importance.MEDIUM,
                         "Connects with TLS.")
                 .define(
                         TLS_CA,
-                        Type.STRING,
+                        ConfigDef.Type.STRING,
                         "",
                         notNull,
                         Importance.LOW,
                         "A PEM file of trusted CAs. The default is the JVM's trust store.")
                 .define(
                         TLS_KEYSTORE,
-                        Type.STRING,
+                        ConfigDef.Type.STRING,
                         "",
                         notNull,
                         Importance.LOW,
                         "A PKCS#12 file with a client certificate and its key.")
                 .define(
                         TLS_KEYSTORE_PASSWORD,
-                        Type.PASSWORD,
+                        ConfigDef.Type.PASSWORD,
                         "",
                         notNull,
                         Importance.LOW,
                         "The password of the PKCS#12 file.")
                 .define(
                         MAX_RECORD_BYTES,
-                        Type.INT,
+                        ConfigDef.Type.INT,
                         0,
                         ConfigDef.Range.atLeast(0),
                         Importance.LOW,

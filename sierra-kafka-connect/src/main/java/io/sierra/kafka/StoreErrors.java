@@ -35,7 +35,7 @@ final class StoreErrors {
             case "NOPERM" ->
                     new InvalidSettingException(
                             SourceConfig.USERNAME,
-                            "the user needs +@read and +@connection and, with %s, access to all streams that %s selects: %s"
+                            "the user needs +@read and +@connection. With %s, the user must be able to read all streams, or all that match %s: %s"
                                     .formatted(
                                             SourceConfig.DELETIONS_TOPIC,
                                             SourceConfig.STREAM_PREFIXES,

@@ -32,6 +32,8 @@ final class SierraSourceConnectorTest {
         "sierra.stream.prefixes,'a-,'",
         "sierra.pasword,secret",
         "errors.tolerance,ALL",
+        "transaction.boundary,interval",
+        "stream.prefixes,a-",
         "sierra.tls.enabled,maybe",
         "sierra.tls.ca.location,missing.pem",
         "sierra.tls.keystore.location,missing.p12",

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 @IntegrationTest
@@ -69,6 +70,8 @@ final class SierraSourceTaskTest {
         assertThat(first.timestamp()).isNull();
         assertThat(headersOf(first))
                 .containsEntry("sierra.event_id", appended.asDictionary().text("event_id"))
+                .containsEntry(
+                        "sierra.partition_key", appended.asDictionary().text("partition_key"))
                 .containsEntry("sierra.event_name", "Größe")
                 .containsEntry("sierra.stream_version", "0")
                 .containsEntry("sierra.timestamp", "1234")
@@ -181,17 +184,23 @@ final class SierraSourceTaskTest {
                 .containsExactly("x".repeat(1000), "after");
     }
 
-    @Test
-    void unacknowledgedRecords_pauseTheTask() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void unacknowledgedRecords_pauseTheTask(boolean areDroppedInTransaction) throws Exception {
         for (int i = 0; i < 35; i++) {
             call("EAPPEND", "a", "E", "PAYLOAD", new byte[1_000_000]);
         }
         worker.restart();
         List<SourceRecord> inFlight = worker.take(34);
+        Thread.ofPlatform().start(worker.task::commit).join();
 
         assertThat(worker.task.poll()).isEmpty();
 
-        inFlight.forEach(worker::commit);
+        if (areDroppedInTransaction) {
+            worker.task.commit();
+        } else {
+            inFlight.forEach(worker::commit);
+        }
         assertThat(worker.take(1)).hasSize(1);
     }
 
