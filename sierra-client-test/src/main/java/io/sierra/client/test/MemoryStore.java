@@ -6,9 +6,9 @@ import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.SystemStreamKind;
-import io.sierra.protocol.internal.TrimVersionCheck;
 import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.protocol.version.TrimVersionCheck;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -445,7 +445,7 @@ class MemoryStore {
         if (events.isEmpty()) {
             return;
         }
-        MemoryEvent last = events.getLast();
+        MemoryEvent last = events.get(events.size() - 1);
         Optional<String> problem =
                 TrimVersionCheck.problemOf(version, last.version(), last.timestampMillis());
         if (problem.isPresent()) {

@@ -1,10 +1,12 @@
-package io.sierra.protocol.internal;
+package io.sierra.protocol.version;
 
+import io.sierra.protocol.internal.Internal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
 /** Recognizes a timestamp that was passed to a trim in place of the first version to keep. */
+@Internal
 public final class TrimVersionCheck {
     private static final Instant EARLIEST = Instant.parse("2010-01-01T00:00:00Z");
 

@@ -1,4 +1,4 @@
-package io.sierra.protocol.internal;
+package io.sierra.protocol.version;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
