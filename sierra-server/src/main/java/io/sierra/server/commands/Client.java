@@ -187,7 +187,7 @@ public final class Client implements RequestHandler {
         CommandEntry command = null;
         try {
             command = commandOf(request);
-            rejectedTransaction.requireOutside(command);
+            rejectedTransaction.requireOutside(command, connection.hasPendingInput());
             authorizer.trackUser();
             if (access().isLimited() && !authorizer.authorizes(command, request)) {
                 return;

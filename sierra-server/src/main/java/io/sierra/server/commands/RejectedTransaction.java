@@ -21,13 +21,24 @@ final class RejectedTransaction {
         isContinued = isPipelined;
     }
 
-    /** Throws the error of MULTI if the command belongs to the rejected transaction. */
-    void requireOutside(CommandEntry command) {
+    /**
+     * Throws the error of MULTI if the command belongs to the rejected transaction. A login ends
+     * the transaction, unless the login is in the middle of the transaction's pipeline.
+     *
+     * @param isPipelined true if the client has sent more after this command
+     */
+    void requireOutside(CommandEntry command, boolean isPipelined) {
         if (error == null) {
             return;
         }
         switch (command.name()) {
             case "multi", "exec", "discard", "reset", "quit" -> error = null;
+            case "auth", "hello" -> {
+                if (isContinued && isPipelined) {
+                    throw new RefusedException(error);
+                }
+                error = null;
+            }
             default -> {
                 isContinued |= command.name().equals("echeck");
                 if (isContinued) {

@@ -366,6 +366,21 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
+    void login_endsADeniedTransaction_unlessItIsPartOfThePipeline() throws IOException {
+        makeAlice("~*", "+@read", "+@write");
+        try (RespClient alice = asAlice()) {
+            alice.sendRaw("MULTI\r\nAUTH secret\r\nEAPPEND s E\r\n");
+            for (int i = 0; i < 3; i++) {
+                assertThat(alice.readFrame()).startsWith("-NOPERM ").contains("'multi'");
+            }
+
+            assertThat(alice.call("AUTH", "secret")).isEqualTo("+OK\r\n");
+            assertThat(alice.call("EAPPEND", "s", "E", "EXPECTED_VERSION", "empty"))
+                    .contains("event_id");
+        }
+    }
+
+    @Test
     void deniedCommandInATransaction_isNotExecuted() throws IOException {
         client.call("AUTH", "secret");
         client.call("MULTI");
