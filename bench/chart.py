@@ -16,6 +16,7 @@ WIDTH = 800
 AXIS = 530
 MAX_BAR = 130
 LINE = 20
+MIN_SPREAD = 0.025  # also of a figure without a range
 
 
 class Bar(NamedTuple):
@@ -23,6 +24,13 @@ class Bar(NamedTuple):
     label: str
     peer: str
     ratio: float
+    spread: float  # the sum of both stores' relative ranges
+
+    @property
+    def color(self) -> str:
+        if abs(math.log(self.ratio)) < self.spread:
+            return "#999999"
+        return "#d55e00" if self.ratio < 1 else "#0072b2"
 
 
 def read_bars(page: str) -> Iterator[Bar]:
@@ -32,8 +40,15 @@ def read_bars(page: str) -> Iterator[Bar]:
             peers = [column for column in range(1, len(header)) if not header[column].startswith("SierraDB")]
             for row in rows:
                 if peers and header[1].startswith("SierraDB") and "/s" in header[0] + row[0]:
-                    rate, peer = max((number(row[column]), header[column].split()[0]) for column in peers)
-                    yield Bar(section.splitlines()[0], row[0], peer, number(row[1]) / rate)
+                    _, best = max((number(row[column]), column) for column in peers)
+                    ratio = number(row[1]) / number(row[best])
+                    spread = spread_of(row[1]) + spread_of(row[best])
+                    yield Bar(section.splitlines()[0], row[0], header[best].split()[0], ratio, spread)
+
+
+def spread_of(cell: str) -> float:
+    percent = re.search(r"±(\d+)%", cell)
+    return max(MIN_SPREAD, int(percent[1]) / 100 if percent else 0)
 
 
 def number(cell: str) -> float:
@@ -47,16 +62,17 @@ def text(x: float, y: int, content: str, weight: str = "normal") -> str:
 def draw(bars: Sequence[Bar]) -> str:
     scale = MAX_BAR / max(abs(math.log(bar.ratio)) for bar in bars)
     y, section = LINE + 8, ""
-    shapes = [text(16, y, "SierraDB's throughput, relative to the fastest other store (logarithmic scale)", "bold")]
+    title = "SierraDB's throughput, relative to the fastest other store (logarithmic scale; ties in gray)"
+    shapes = [text(16, y, title, "bold")]
     for bar in bars:
         if bar.section != section:
             y, section = y + LINE + 8, bar.section
             shapes.append(text(16, y, section, "bold"))
         y += LINE
         length = math.log(bar.ratio) * scale
-        left, color = AXIS + min(length, 0), "#d55e00" if length < 0 else "#0072b2"
+        left = AXIS + min(length, 0)
         shapes.append(text(32, y, bar.label))
-        shapes.append(f'<rect x="{left:.0f}" y="{y - 12}" width="{abs(length):.0f}" height="14" fill="{color}"/>')
+        shapes.append(f'<rect x="{left:.0f}" y="{y - 12}" width="{abs(length):.0f}" height="14" fill="{bar.color}"/>')
         shapes.append(text(AXIS + max(length, 0) + 6, y, f"{bar.ratio:.2f} \N{MULTIPLICATION SIGN} {bar.peer}"))
     return "\n".join(
         [
