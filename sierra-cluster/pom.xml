@@ -46,6 +46,22 @@
     </dependency>
   </dependencies>
 
+  <build>
+    <plugins>
+      <!-- Documents only the types that an application needs for embedding. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <configuration>
+          <sourceFileIncludes>
+            <include>io/sierra/cluster/LocalNode.java</include>
+            <include>io/sierra/cluster/NodeOptions.java</include>
+          </sourceFileIncludes>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+
   <profiles>
     <profile>
       <!-- The full-size simulations and the tests of lock-free code need the optimizing compiler. One JVM compiles the code once. -->

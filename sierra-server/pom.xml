@@ -170,6 +170,17 @@
     <!-- bin/sierradb starts target/sierra-server.jar, whose manifest names what is in target/lib. -->
     <finalName>sierra-server</finalName>
     <plugins>
+      <!-- Documents only the types that an application needs for embedding. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <configuration>
+          <sourceFileIncludes>
+            <include>io/sierra/server/SierraServer.java</include>
+            <include>io/sierra/server/connection/FrontEndOptions.java</include>
+          </sourceFileIncludes>
+        </configuration>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

@@ -53,6 +53,24 @@
 
   <build>
     <plugins>
+      <!-- Documents only the types that an application needs for embedding. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <configuration>
+          <sourceFileIncludes>
+            <include>io/sierra/storage/EventStore.java</include>
+            <include>io/sierra/storage/StoreOptions.java</include>
+            <include>io/sierra/storage/SegmentCodec.java</include>
+            <include>io/sierra/storage/SyncPolicy.java</include>
+            <include>io/sierra/storage/WrongSettingException.java</include>
+            <include>io/sierra/storage/bucket/EraseStatus.java</include>
+            <include>io/sierra/storage/read/EventView.java</include>
+            <include>io/sierra/storage/read/EventVisitor.java</include>
+            <include>io/sierra/storage/read/ScanRange.java</include>
+          </sourceFileIncludes>
+        </configuration>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
