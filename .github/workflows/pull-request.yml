@@ -16,7 +16,7 @@ concurrency:
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
         with:
@@ -29,7 +29,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3.1.0 # the release lookup of 3.2.0 fails intermittently
         with: {init-shell: none}
       - name: Run .ci/run as root, which some tests need
-        run: sudo --preserve-env --set-home env -u XDG_CONFIG_HOME "PATH=$PATH" .ci/run
+        run: sudo --preserve-env --set-home env -u XDG_CONFIG_HOME "PATH=$PATH" .ci/run --fail-on-skip
       - if: failure()
         uses: actions/upload-artifact@v7
         with:

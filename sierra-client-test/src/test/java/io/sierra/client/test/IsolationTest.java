@@ -138,7 +138,7 @@ class IsolationTest {
                             "SELECT variable_value FROM information_schema.global_variables WHERE"
                                     + " variable_name = 'innodb_snapshot_isolation'");
         }
-        assumeTrue(!before.isEmpty(), "SKIPPED: this MariaDB has no snapshot isolation");
+        assumeTrue(!before.isEmpty(), "this MariaDB has no snapshot isolation");
         TestDatabases.run(database, "SET GLOBAL innodb_snapshot_isolation = ON");
         try {
             assertCounts(

@@ -50,7 +50,8 @@ final class MigrationGuideTest {
     /** Starts the shared PostgreSQL on first use, and returns its URL. */
     private String postgres() throws Exception {
         assumeTrue(
-                Files.isDirectory(Path.of("/usr/lib/postgresql")), "PostgreSQL is not installed");
+                Files.isDirectory(Path.of("/usr/lib/postgresql")),
+                "SKIPPED: the migration guide: PostgreSQL is not installed");
         if (postgresUrl.isEmpty()) {
             String port = Integer.toString(TestPorts.forNodes(1));
             folder = Files.createTempDirectory("sierra-postgres").toString();
@@ -397,7 +398,8 @@ final class MigrationGuideTest {
     @Test
     void searchRecipes_giveTheDescribedResults() throws Exception {
         assumeTrue(
-                !run("sh", "-c", "command -v duckdb || true").isEmpty(), "DuckDB is not installed");
+                !run("sh", "-c", "command -v duckdb || true").isEmpty(),
+                "SKIPPED: queries of an export: DuckDB is not installed");
         try (TransferServerFixture server =
                 new TransferServerFixture(directory.resolve("store"), false)) {
             server.append("order-1", "{\"total\":1.5,\"customer\":\"user-123\"}", 1);
