@@ -222,10 +222,21 @@ public final class RealCluster implements AutoCloseable {
     }
 
     public static void await(String what, BooleanSupplier condition) throws InterruptedException {
+        awaitValue("the condition that " + what, condition::getAsBoolean, /* expected= */ true);
+    }
+
+    /** Reads a value that another thread or process changes. */
+    public interface Probe<T, X extends Exception> {
+        T read() throws X;
+    }
+
+    public static <T, X extends Exception> void awaitValue(
+            String what, Probe<T, X> probe, T expected) throws X, InterruptedException {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
-        while (!condition.getAsBoolean()) {
+        for (T actual = probe.read(); !expected.equals(actual); actual = probe.read()) {
             if (System.nanoTime() - end > 0) {
-                throw new AssertionError("it never happened that " + what);
+                throw new AssertionError(
+                        "expected %s to become %s, but got %s".formatted(what, expected, actual));
             }
             Thread.sleep(5);
         }

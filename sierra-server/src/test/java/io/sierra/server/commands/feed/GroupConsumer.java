@@ -1,11 +1,11 @@
 package io.sierra.server.commands.feed;
 
 import io.sierra.server.commands.feed.FeedClient.Page;
+import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespReply;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -66,15 +66,7 @@ final class GroupConsumer {
 
     /** Waits until the members, each written as {@code name:partitions}, are the expected ones. */
     static void awaitMembers(FeedClient client, String... expected) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-        while (!members(client).equals(List.of(expected))) {
-            if (System.nanoTime() - deadline > 0) {
-                throw new AssertionError(
-                        "expected the members %s, but got %s"
-                                .formatted(List.of(expected), members(client)));
-            }
-            Thread.sleep(5);
-        }
+        RealCluster.awaitValue("the members", () -> members(client), List.of(expected));
     }
 
     static List<String> members(FeedClient client) throws IOException {
