@@ -61,7 +61,7 @@ public final class Processor<E> {
     private boolean startsFromNow;
     private boolean failsOnExpired;
     private int shareCount = 1;
-    private PartitionAssignor share;
+    private PartitionAssignor assignor;
     private @Nullable DataSource leases;
     private Duration timeLimit = AdaptiveTimeout.DEFAULT;
     private int isolation = Transactions.DEFAULT_ISOLATION;
@@ -110,7 +110,7 @@ public final class Processor<E> {
         this.types = types;
         this.name = name + "-" + version;
         this.versions = types.versionsByName();
-        this.share = PartitionAssignor.of(dispatcher::partitions, 0, 1);
+        this.assignor = PartitionAssignor.of(dispatcher::partitions, 0, 1);
     }
 
     private Processor(Processor<E> other) {
@@ -125,7 +125,7 @@ public final class Processor<E> {
         startsFromNow = other.startsFromNow;
         failsOnExpired = other.failsOnExpired;
         shareCount = other.shareCount;
-        share = other.share;
+        assignor = other.assignor;
         leases = other.leases;
         timeLimit = other.timeLimit;
         isolation = other.isolation;
@@ -220,7 +220,7 @@ public final class Processor<E> {
                             .formatted(index, of));
         }
         return with(copy -> {
-            copy.share = PartitionAssignor.of(dispatcher::partitions, index, of);
+            copy.assignor = PartitionAssignor.of(dispatcher::partitions, index, of);
             copy.shareCount = of;
         });
     }
@@ -448,7 +448,7 @@ public final class Processor<E> {
                                 startsFromNow,
                                 divergenceAdvice(store, worker)),
                         leases == null
-                                ? share
+                                ? assignor
                                 : new LeasePartitionAssignor(
                                                 leases,
                                                 client.pollOf(leases),

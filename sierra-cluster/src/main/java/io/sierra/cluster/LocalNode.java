@@ -140,7 +140,7 @@ public final class LocalNode implements Node {
         if (cluster == null) {
             return null;
         }
-        SingleNodeRecovery.storeCutIfIdentityWasDeleted(device, store);
+        SingleNodeRecovery.storeRewindIfIdentityWasDeleted(device, store);
         Identity identity =
                 Identity.readOrCreate(
                         device, cluster.nodeIndex(), ThreadLocalRandom.current().nextLong());
@@ -401,8 +401,8 @@ public final class LocalNode implements Node {
 
     @Internal
     @Override
-    public void onCut(RecoveryRequest.CutReceiver receiver) {
-        writers.onCut(receiver);
+    public void onRewind(RecoveryRequest.RewindReceiver receiver) {
+        writers.onRewind(receiver);
     }
 
     @Override

@@ -168,9 +168,9 @@ public interface Node extends AutoCloseable {
         throw new IllegalArgumentException("this node is not part of a cluster");
     }
 
-    /** Sets the receiver of the cuts that other nodes make in a recovery. */
+    /** Sets the receiver of the rewinds that other nodes begin in a recovery. */
     @Internal
-    default void onCut(RecoveryRequest.CutReceiver receiver) {}
+    default void onRewind(RecoveryRequest.RewindReceiver receiver) {}
 
     /** Returns why this node must not serve clients, or null. Not public API. */
     default @Nullable Fence fence() {

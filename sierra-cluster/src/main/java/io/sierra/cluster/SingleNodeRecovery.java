@@ -13,7 +13,7 @@ import io.sierra.storage.EventStore;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.check.PendingCut;
+import io.sierra.storage.check.PendingRewind;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
@@ -151,7 +151,7 @@ public final class SingleNodeRecovery implements AutoCloseable {
 
     /** Deletes the node's cluster identity, so that it next starts independently. */
     public void leaveCluster() throws IOException {
-        var _ = PendingCut.create(device, committedEnds(store));
+        var _ = PendingRewind.create(device, committedEnds(store));
         if (!ClusterSize.isStored(device)) {
             ClusterSize.NONE.write(device); // lets a node other than node 0 found a cluster
         }
@@ -160,14 +160,15 @@ public final class SingleNodeRecovery implements AutoCloseable {
     }
 
     /** Completes the recovery of a node whose operator has deleted the identity file. */
-    static void storeCutIfIdentityWasDeleted(Device device, EventStore store) throws IOException {
+    static void storeRewindIfIdentityWasDeleted(Device device, EventStore store)
+            throws IOException {
         if (!device.exists(Identity.PATH) && ClusterSize.isStored(device)) {
             Map<Integer, Long> ends = committedEnds(store);
             // An empty node joins the existing cluster, which has lost nothing.
             if (ends.values().stream().anyMatch(end -> end > 0)
-                    && PendingCut.readAll(device).stream()
-                            .noneMatch(cut -> cut.ends().equals(ends))) {
-                var _ = PendingCut.create(device, ends);
+                    && PendingRewind.readAll(device).stream()
+                            .noneMatch(rewind -> rewind.ends().equals(ends))) {
+                var _ = PendingRewind.create(device, ends);
             }
         }
     }

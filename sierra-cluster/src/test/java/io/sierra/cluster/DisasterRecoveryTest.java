@@ -11,7 +11,7 @@ import io.sierra.cluster.membership.RemovedReplicas;
 import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.check.PendingCut;
+import io.sierra.storage.check.PendingRewind;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.IntegrationTest;
@@ -62,13 +62,13 @@ final class DisasterRecoveryTest {
                     .map(RecoveryOutcome::partitionId)
                     .isNotEmpty()
                     .isEqualTo(stalled);
-            List<PendingCut> received = new CopyOnWriteArrayList<>();
-            List.of(0, 1, 2).forEach(node -> cluster.node(node).onCut(received::add));
+            List<PendingRewind> received = new CopyOnWriteArrayList<>();
+            List.of(0, 1, 2).forEach(node -> cluster.node(node).onRewind(received::add));
             RecoveryRequest request =
                     new RecoveryRequest(
                             Set.of(3, 4),
                             /* isDryRun= */ false,
-                            ends -> new PendingCut(1, ends, Set.of()));
+                            ends -> new PendingRewind(1, ends, Set.of()));
             assertThat(cluster.node(0).recoverPartitions(request)).isEqualTo(plan);
             assertThat(received)
                     .as("the cuts at the other survivors")

@@ -1,6 +1,6 @@
 package io.sierra.cluster.internal;
 
-import io.sierra.storage.check.PendingCut;
+import io.sierra.storage.check.PendingRewind;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
@@ -11,16 +11,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param lostNodes indexes of the nodes that are down and whose disks are permanently lost
  */
-public record RecoveryRequest(Set<Integer> lostNodes, boolean isDryRun, CutListener listener) {
+public record RecoveryRequest(Set<Integer> lostNodes, boolean isDryRun, LossListener listener) {
     /** Learns the ends of the partitions to recover, before any of them accepts an append. */
-    public interface CutListener {
+    public interface LossListener {
         /** Returns the work that remains until the partitions are available, if any. */
-        @Nullable PendingCut beforeCut(Map<Integer, Long> ends) throws IOException;
+        @Nullable PendingRewind beforeLoss(Map<Integer, Long> ends) throws IOException;
     }
 
     /** Takes over the remaining work on another node, in case the coordinating node fails. */
-    public interface CutReceiver {
-        void accept(PendingCut cut) throws IOException;
+    public interface RewindReceiver {
+        void accept(PendingRewind rewind) throws IOException;
     }
 
     public RecoveryRequest(Set<Integer> lostNodes, boolean isDryRun) {

@@ -639,8 +639,8 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     }
 
     @Override
-    public void onCut(RecoveryRequest.CutReceiver receiver) {
-        recovery.onCut(receiver);
+    public void onRewind(RecoveryRequest.RewindReceiver receiver) {
+        recovery.onRewind(receiver);
     }
 
     @Override

@@ -142,9 +142,9 @@ public interface Writers extends AutoCloseable {
         throw new IllegalArgumentException("this node is not part of a cluster");
     }
 
-    /** See {@link Node#onCut}. */
+    /** See {@link Node#onRewind}. */
     @Internal
-    default void onCut(RecoveryRequest.CutReceiver receiver) {}
+    default void onRewind(RecoveryRequest.RewindReceiver receiver) {}
 
     /** See {@link Node#fence}. */
     default @Nullable Fence fence() {

@@ -23,7 +23,7 @@ public final class ProcessorKeys {
     /** Precedes the name of a note. */
     public static final String NOTE = "note.";
 
-    /** The name of the note that changes at each reset. The server lists its cuts there. */
+    /** The name of the note that changes at each reset. The server lists its rewinds there. */
     public static final String RESET = "reset";
 
     /** The name of the note with the comma-separated start positions. */

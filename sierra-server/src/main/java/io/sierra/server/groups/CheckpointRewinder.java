@@ -8,7 +8,7 @@ import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.groups.internal.GroupReport;
 import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.internal.StreamCursor;
-import io.sierra.storage.check.PendingCut;
+import io.sierra.storage.check.PendingRewind;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.read.ListedStream;
 import java.io.IOException;
@@ -30,9 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves the checkpoints of consumer groups and Java processors back to a {@link PendingCut}, so
+ * Moves the checkpoints of consumer groups and Java processors back for a {@link PendingRewind}, so
  * that no consumer skips the events that reuse lost sequences. Each consumer's state records the
- * cut, which therefore applies only once. Thread-safe; methods block.
+ * rewind, which therefore applies only once. Thread-safe; methods block.
  */
 final class CheckpointRewinder implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointRewinder.class);
@@ -41,10 +41,10 @@ final class CheckpointRewinder implements AutoCloseable {
     private final Node node;
     private final ConsumerClock clock;
 
-    /** By {@link PendingCut#millis}. Only one thread at a time works on a cut. */
-    private final Map<Long, PendingCut> pending = new ConcurrentHashMap<>();
+    /** By {@link PendingRewind#millis}. Only one thread at a time works on a rewind. */
+    private final Map<Long, PendingRewind> pending = new ConcurrentHashMap<>();
 
-    /** Spares a group that was created after a pending cut. */
+    /** Spares a group that was created after a pending rewind. */
     private final Set<Map.Entry<Long, StreamId>> applied = ConcurrentHashMap.newKeySet();
 
     private final Set<StreamId> reported = ConcurrentHashMap.newKeySet();
@@ -56,50 +56,56 @@ final class CheckpointRewinder implements AutoCloseable {
         this.node = node;
     }
 
-    /** Continues with the cuts that a tool or an earlier process has stored. */
+    /** Continues with the rewinds that a tool or an earlier process has stored. */
     void start() throws IOException {
         Device directory = node.directory();
         if (directory != null) {
-            PendingCut.readAll(directory).forEach(cut -> finishInBackground(cut, directory));
-            node.onCut(cut -> finishInBackground(cut.write(directory), directory));
+            PendingRewind.readAll(directory)
+                    .forEach(rewind -> finishInBackground(rewind, directory));
+            node.onRewind(rewind -> finishInBackground(rewind.write(directory), directory));
         }
     }
 
-    /** Stores a cut, and returns when the checkpoints in the available partitions are rewound. */
-    PendingCut onCut(Map<Integer, Long> ends) throws IOException {
+    /**
+     * Stores a rewind, and returns when the checkpoints in the available partitions are rewound.
+     */
+    PendingRewind onLoss(Map<Integer, Long> ends) throws IOException {
         Device directory = Objects.requireNonNull(node.directory());
-        PendingCut rest = advance(PendingCut.create(directory, ends), directory);
+        PendingRewind rest = advance(PendingRewind.create(directory, ends), directory);
         finishInBackground(rest, directory);
         return rest;
     }
 
-    /** Rewinds a group ahead of its turn, so that a joining member starts at the cut. */
+    /**
+     * Rewinds a group ahead of its turn, so that a joining member starts at the new checkpoints.
+     */
     void beforeJoin(StreamId group) throws GroupException, IOException {
-        for (PendingCut cut : pending.values()) {
-            if (!cut.finished()
+        for (PendingRewind rewind : pending.values()) {
+            if (!rewind.finished()
                     .contains(node.partitioning().partitionOf(group.defaultPartitionKey()))) {
-                rewindOnce(group, cut, () -> rewindGroup(group, cut));
+                rewindOnce(group, rewind, () -> rewindGroup(group, rewind));
             }
         }
     }
 
-    private void finishInBackground(PendingCut cut, Device directory) {
-        pending.put(cut.millis(), cut);
-        threads.add(Thread.ofVirtual().name("sierra-rewind").start(() -> finish(cut, directory)));
+    private void finishInBackground(PendingRewind rewind, Device directory) {
+        pending.put(rewind.millis(), rewind);
+        threads.add(
+                Thread.ofVirtual().name("sierra-rewind").start(() -> finish(rewind, directory)));
     }
 
-    private void finish(PendingCut start, Device directory) {
+    private void finish(PendingRewind start, Device directory) {
         try {
-            PendingCut cut = advance(start, directory);
-            while (cut.finished().size() < node.partitioning().partitionCount()) {
-                pending.put(cut.millis(), cut);
+            PendingRewind rewind = advance(start, directory);
+            while (rewind.finished().size() < node.partitioning().partitionCount()) {
+                pending.put(rewind.millis(), rewind);
                 if (closing.await(RETRY_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
                     return;
                 }
-                cut = advance(cut, directory);
+                rewind = advance(rewind, directory);
             }
-            pending.remove(cut.millis());
-            cut.delete(directory);
+            pending.remove(rewind.millis());
+            rewind.delete(directory);
         } catch (IOException e) {
             LOG.warn("cannot delete the record of a finished recovery: {}", e.toString());
         } catch (InterruptedException _) {
@@ -108,8 +114,8 @@ final class CheckpointRewinder implements AutoCloseable {
     }
 
     /** Rewinds the checkpoints that are stored in the available partitions. */
-    private PendingCut advance(PendingCut cut, Device directory) {
-        Set<Integer> finished = new HashSet<>(cut.finished());
+    private PendingRewind advance(PendingRewind rewind, Device directory) {
+        Set<Integer> finished = new HashSet<>(rewind.finished());
         ClusterStatus cluster = node.clusterStatus();
         for (int id = 0;
                 id < node.partitioning().partitionCount() && closing.getCount() > 0;
@@ -117,19 +123,21 @@ final class CheckpointRewinder implements AutoCloseable {
             if (!finished.contains(id)
                     && node.failureOf(id) == null
                     && (cluster == null || cluster.partitions().get(id).leader() >= 0)
-                    && tryRewindAll(id, cut)) {
+                    && tryRewindAll(id, rewind)) {
                 finished.add(id);
             }
         }
         try {
-            return finished.equals(cut.finished()) ? cut : cut.withFinished(finished, directory);
+            return finished.equals(rewind.finished())
+                    ? rewind
+                    : rewind.withFinished(finished, directory);
         } catch (IOException e) {
             LOG.debug("cannot store the progress of a recovery, will retry", e);
-            return cut;
+            return rewind;
         }
     }
 
-    private boolean tryRewindAll(int partitionId, PendingCut cut) {
+    private boolean tryRewindAll(int partitionId, PendingRewind rewind) {
         try {
             GroupStateStream.awaitLatest(node, partitionId);
             boolean isComplete = true;
@@ -137,16 +145,16 @@ final class CheckpointRewinder implements AutoCloseable {
                 isComplete &=
                         tryRewind(
                                 processor.streamId(),
-                                cut,
-                                () -> new ProcessorCheckpoints(node, processor).rewindTo(cut));
+                                rewind,
+                                () -> new ProcessorCheckpoints(node, processor).rewindTo(rewind));
             }
             for (ListedStream group : list(SystemStreamKind.GROUP, partitionId)) {
                 if (OwnStreams.isOwnKey(group.streamId(), group.partitionKey())) {
                     isComplete &=
                             tryRewind(
                                     group.streamId(),
-                                    cut,
-                                    () -> rewindGroup(group.streamId(), cut));
+                                    rewind,
+                                    () -> rewindGroup(group.streamId(), rewind));
                 }
             }
             return isComplete;
@@ -156,14 +164,14 @@ final class CheckpointRewinder implements AutoCloseable {
         }
     }
 
-    private interface Rewind {
+    private interface ConsumerUpdate {
         /** Returns the checkpoints that have moved, by partition id. */
         Map<Integer, Long> run() throws GroupException, IOException;
     }
 
-    private boolean tryRewind(StreamId consumer, PendingCut cut, Rewind rewind) {
+    private boolean tryRewind(StreamId consumer, PendingRewind rewind, ConsumerUpdate update) {
         try {
-            rewindOnce(consumer, cut, rewind);
+            rewindOnce(consumer, rewind, update);
             return true;
         } catch (GroupException | IOException e) {
             if (reported.add(consumer)) {
@@ -176,11 +184,11 @@ final class CheckpointRewinder implements AutoCloseable {
         }
     }
 
-    private void rewindOnce(StreamId consumer, PendingCut cut, Rewind rewind)
+    private void rewindOnce(StreamId consumer, PendingRewind rewind, ConsumerUpdate update)
             throws GroupException, IOException {
-        if (!applied.contains(Map.entry(cut.millis(), consumer))) {
-            log(consumer, rewind.run());
-            applied.add(Map.entry(cut.millis(), consumer));
+        if (!applied.contains(Map.entry(rewind.millis(), consumer))) {
+            log(consumer, update.run());
+            applied.add(Map.entry(rewind.millis(), consumer));
         }
     }
 
@@ -189,19 +197,19 @@ final class CheckpointRewinder implements AutoCloseable {
     }
 
     /** Returns the processors that a loss has moved back, by checkpoint stream. */
-    Map<StreamId, GroupReport.Cut> rewoundProcessors() throws IOException {
-        Map<StreamId, GroupReport.Cut> rewound = new LinkedHashMap<>();
+    Map<StreamId, GroupReport.Rewind> rewoundProcessors() throws IOException {
+        Map<StreamId, GroupReport.Rewind> rewound = new LinkedHashMap<>();
         for (ListedStream processor :
                 new StreamCursor(node, SystemStreamKind.PROCESSOR.id(), _ -> true).toList()) {
-            GroupReport.Cut cut = new ProcessorCheckpoints(node, processor).rewinds();
-            if (cut != null) {
-                rewound.put(processor.streamId(), cut);
+            GroupReport.Rewind rewind = new ProcessorCheckpoints(node, processor).rewinds();
+            if (rewind != null) {
+                rewound.put(processor.streamId(), rewind);
             }
         }
         return rewound;
     }
 
-    private Map<Integer, Long> rewindGroup(StreamId id, PendingCut cut)
+    private Map<Integer, Long> rewindGroup(StreamId id, PendingRewind rewind)
             throws GroupException, IOException {
         GroupStateStream stream = new GroupStateStream(node, id, GroupCache.of(node), clock);
         stream.awaitLatest();
@@ -209,23 +217,24 @@ final class CheckpointRewinder implements AutoCloseable {
         stream.change(group -> {
             rewound.clear();
             GroupState state = new GroupState(group, stream.options());
-            GroupReport.Cut last = state.options().cut();
+            GroupReport.Rewind last = state.options().rewind();
             List<Long> earlier = new ArrayList<>();
             if (last != null) {
                 earlier.addAll(last.earlier());
                 earlier.add(last.millis());
             }
-            if (earlier.contains(cut.millis())) {
+            if (earlier.contains(rewind.millis())) {
                 return group;
             }
-            rewound.putAll(cut.ends());
+            rewound.putAll(rewind.ends());
             rewound.entrySet()
                     .removeIf(end -> group.partitions().get(end.getKey()).next() <= end.getValue());
-            GroupState next = state.withEach(each -> each.cutAt(cut.ends()));
+            GroupState next = state.withEach(each -> each.rewoundTo(rewind.ends()));
             Map<Integer, Long> all = new TreeMap<>(last == null ? Map.of() : last.rewound());
             all.putAll(rewound);
             stream.setOptions(
-                    next.options().withCut(new GroupReport.Cut(cut.millis(), all, earlier)));
+                    next.options()
+                            .withRewind(new GroupReport.Rewind(rewind.millis(), all, earlier)));
             return next.equals(state) ? group : next.fenced().group();
         });
         if (!stream.isUnusable()) {
@@ -244,7 +253,7 @@ final class CheckpointRewinder implements AutoCloseable {
         }
     }
 
-    /** Waits briefly for running changes. The next start continues with unfinished cuts. */
+    /** Waits briefly for running changes. The next start continues with unfinished rewinds. */
     @Override
     public void close() {
         closing.countDown();

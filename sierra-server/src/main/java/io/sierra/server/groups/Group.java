@@ -176,7 +176,7 @@ public record Group(
     @Deprecated
     public List<AsideStream> waiting() {
         return partitions.stream()
-                .flatMap(share -> share.aside().streams().stream())
+                .flatMap(partition -> partition.aside().streams().stream())
                 .filter(AsideStream::isWaiting)
                 .toList();
     }

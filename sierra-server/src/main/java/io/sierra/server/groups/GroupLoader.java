@@ -170,7 +170,7 @@ final class GroupLoader {
                 if (record.path("after").asLong() != current.version()
                         || record.path("parts").asInt() > parts) {
                     logDamage(entry, "an earlier record is missing");
-                    return current.cutOff(replay.state().fenced(), entry.version, entry.payload);
+                    return current.afterGap(replay.state().fenced(), entry.version, entry.payload);
                 }
                 current =
                         current.changed(entry.version, entry.payload, apply(entry, record, replay));

@@ -55,9 +55,9 @@ public interface GroupMember {
      * Like {@link #assign(SortedMap, long)}, but skips parked events. A partition restarts if its
      * {@linkplain SetAside#round parking epoch} has changed.
      *
-     * @param shares all partitions of the group, by id
+     * @param states all partitions of the group, by id
      */
-    default void assign(SortedMap<Integer, Long> partitions, long generation, List<Share> shares) {
+    default void assign(SortedMap<Integer, Long> partitions, long generation, List<Share> states) {
         assign(partitions, generation);
     }
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param backoffMillis the first delay of the {@link RedeliveryBackoff}
  * @param extensions the latest request for more time, by member id
  * @param trialStartMillis when the {@link FilterTrial} started; 0 if the filter is established
- * @param cut null if the group has seen no loss of events
+ * @param rewind null if the group has seen no loss of events
  */
 record GroupOptions(
         FilterOptions filter,
@@ -26,7 +26,7 @@ record GroupOptions(
         Map<String, Extension> extensions,
         FilterHistory history,
         long trialStartMillis,
-        GroupReport.@Nullable Cut cut) {
+        GroupReport.@Nullable Rewind rewind) {
     static final GroupOptions DEFAULT =
             new GroupOptions(
                     FilterOptions.NONE,
@@ -35,7 +35,7 @@ record GroupOptions(
                     Map.of(),
                     FilterHistory.NONE,
                     /* trialStartMillis= */ 0,
-                    /* cut= */ null);
+                    /* rewind= */ null);
 
     /** A duration, so that clocks need not agree. The state's version identifies the request. */
     record Extension(long version, long millis) {}
@@ -48,7 +48,7 @@ record GroupOptions(
                 extensions,
                 history,
                 trialStartMillis,
-                cut);
+                rewind);
     }
 
     GroupOptions withBackoff(long millis, boolean isNewGroup) {
@@ -59,7 +59,7 @@ record GroupOptions(
                 extensions,
                 history,
                 trialStartMillis,
-                cut);
+                rewind);
     }
 
     GroupOptions with(UUID member, Extension extension, ConsumerGroup group) {
@@ -68,22 +68,34 @@ record GroupOptions(
                 .retainAll(group.members().stream().map(each -> each.id().toString()).toList());
         more.put(member.toString(), extension);
         return new GroupOptions(
-                filter, isUnstarted, backoffMillis, more, history, trialStartMillis, cut);
+                filter, isUnstarted, backoffMillis, more, history, trialStartMillis, rewind);
     }
 
     GroupOptions with(FilterHistory newHistory) {
         return new GroupOptions(
-                filter, isUnstarted, backoffMillis, extensions, newHistory, trialStartMillis, cut);
+                filter,
+                isUnstarted,
+                backoffMillis,
+                extensions,
+                newHistory,
+                trialStartMillis,
+                rewind);
     }
 
     GroupOptions withTrialStart(long millis) {
         return new GroupOptions(
-                filter, isUnstarted, backoffMillis, extensions, history, millis, cut);
+                filter, isUnstarted, backoffMillis, extensions, history, millis, rewind);
     }
 
-    GroupOptions withCut(GroupReport.@Nullable Cut newCut) {
+    GroupOptions withRewind(GroupReport.@Nullable Rewind newRewind) {
         return new GroupOptions(
-                filter, isUnstarted, backoffMillis, extensions, history, trialStartMillis, newCut);
+                filter,
+                isUnstarted,
+                backoffMillis,
+                extensions,
+                history,
+                trialStartMillis,
+                newRewind);
     }
 
     boolean isOnTrial() {

@@ -76,7 +76,7 @@ record GroupReporter(ConsumerGroup group, FailedEventReader events, Predicate<St
                 counts(),
                 parked,
                 pauses,
-                options.cut());
+                options.rewind());
     }
 
     /** Returns up to {@code count} of the waiting streams after a cursor. */

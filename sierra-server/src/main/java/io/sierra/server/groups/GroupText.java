@@ -89,7 +89,7 @@ public final class GroupText {
     public static byte[] write(Group snapshot, byte[] original) throws IOException {
         ConsumerGroup group = GroupConverter.toModel(snapshot);
         GroupOptions options = readOptions(original);
-        return write(group, options.withCut(null).with(options.history().movedTo(group)));
+        return write(group, options.withRewind(null).with(options.history().movedTo(group)));
     }
 
     /**
@@ -185,11 +185,11 @@ public final class GroupText {
             root.put("max_deliveries", group.maxDeliveries());
         }
         for (int id = 0; id < group.partitions().size(); id++) {
-            PartitionState share = group.partitions().get(id);
-            if (!share.failures().equals(PartitionFailures.NONE)) {
+            PartitionState partition = group.partitions().get(id);
+            if (!partition.failures().equals(PartitionFailures.NONE)) {
                 write(
                         id,
-                        share,
+                        partition,
                         root.withArrayProperty("aside").addObject().put("partition", id),
                         notes);
             }
@@ -216,10 +216,10 @@ public final class GroupText {
         if (options.isOnTrial()) {
             out.put("trial_since", options.trialStartMillis());
         }
-        if (options.cut() != null) {
-            ObjectNode rewound = out.put("cut_at", options.cut().millis()).putObject("rewound");
-            options.cut().rewound().forEach((id, next) -> rewound.put(id.toString(), next));
-            options.cut()
+        if (options.rewind() != null) {
+            ObjectNode rewound = out.put("cut_at", options.rewind().millis()).putObject("rewound");
+            options.rewind().rewound().forEach((id, next) -> rewound.put(id.toString(), next));
+            options.rewind()
                     .earlier()
                     .forEach(millis -> out.withArrayProperty("earlier_cuts").add(millis));
         }
@@ -237,20 +237,20 @@ public final class GroupText {
                                 .add(toJson(each.progress()).put("erasures", each.hasErasures())));
     }
 
-    private static void write(int id, PartitionState share, ObjectNode out, ObjectNode notes) {
-        PartitionFailures failures = share.failures();
+    private static void write(int id, PartitionState partition, ObjectNode out, ObjectNode notes) {
+        PartitionFailures failures = partition.failures();
         ArrayNode streams =
-                out.put("next", share.next())
+                out.put("next", partition.next())
                         .put(
                                 "round",
-                                failures.epoch() == 0 && !share.failed().isEmpty()
+                                failures.epoch() == 0 && !partition.failed().isEmpty()
                                         ? FIRST_ROUND
                                         : failures.epoch())
                         .put("suspects_end", failures.suspectsEnd())
                         .put("blamed", failures.blamed())
                         .put("deliveries", failures.deliveries())
                         .putArray("streams");
-        share.failed().all().stream()
+        partition.failed().all().stream()
                 .sorted(FailedStream.OLDEST_FIRST)
                 .forEach(stream -> FailedStreamCodec.write(id, stream, streams.addObject(), notes));
     }
@@ -322,7 +322,7 @@ public final class GroupText {
                         options.has("replay") ? readChecked(options.get("replay")) : null),
                 options.path("trial_since").asLong(),
                 options.has("cut_at")
-                        ? new GroupReport.Cut(
+                        ? new GroupReport.Rewind(
                                 options.get("cut_at").asLong(),
                                 rewound,
                                 options.path("earlier_cuts")

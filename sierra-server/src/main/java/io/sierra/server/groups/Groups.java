@@ -19,7 +19,7 @@ import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.internal.ConsumerLag;
 import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.internal.StateBudget;
-import io.sierra.storage.check.PendingCut;
+import io.sierra.storage.check.PendingRewind;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.StreamPage;
@@ -125,13 +125,13 @@ public final class Groups implements AutoCloseable {
      * Rewinds all consumers to the ends at which a recovery is about to continue some partitions.
      */
     @Internal
-    public PendingCut onCut(Map<Integer, Long> ends) throws IOException {
-        return rewinder.onCut(ends);
+    public PendingRewind onLoss(Map<Integer, Long> ends) throws IOException {
+        return rewinder.onLoss(ends);
     }
 
     /** Returns the Java processors that a loss has moved back, by checkpoint stream. */
     @Internal
-    public Map<StreamId, GroupReport.Cut> rewoundProcessors() throws IOException {
+    public Map<StreamId, GroupReport.Rewind> rewoundProcessors() throws IOException {
         PartitionEnds.requireKnown(node);
         return rewinder.rewoundProcessors();
     }
@@ -167,7 +167,7 @@ public final class Groups implements AutoCloseable {
         public int countOf(Member member) {
             return (int)
                     group.partitions().stream()
-                            .filter(share -> member.id().equals(share.owner()))
+                            .filter(partition -> member.id().equals(partition.owner()))
                             .count();
         }
     }

@@ -77,7 +77,7 @@ final class LocalGroupCoordinator {
     private final MemberTimeoutDetector timeout;
     private final GroupMemory memory;
     private final FailureLog failures;
-    private final ObsoleteFailureDetector obsoleteFailures;
+    private final ObsoleteRetryFinder obsoleteFailures;
     private final IdleProgressDetector idleProgress = new IdleProgressDetector();
 
     /** Requests from other threads, a few per member. Each triggers a {@link #reconcile}. */
@@ -133,7 +133,7 @@ final class LocalGroupCoordinator {
         this.admission = new GroupAdmission(stream, liveness, trial);
         this.liveness = liveness;
         this.failures = new FailureLog(stream.streamId(), clock);
-        this.obsoleteFailures = new ObsoleteFailureDetector(stream.node(), failures, clock);
+        this.obsoleteFailures = new ObsoleteRetryFinder(stream.node(), failures, clock);
         stream.listen(failures::onStored);
     }
 
@@ -611,7 +611,7 @@ final class LocalGroupCoordinator {
         Map<Integer, Long> ends = ofRounds(member.rounds(), group, events.ends());
         for (Receipt receipt : member.receipts(group.generation())) {
             int id = receipt.partitionId();
-            PartitionState share = next.partitions().get(id);
+            PartitionState partition = next.partitions().get(id);
             Long end = ends.get(id);
             if (!stream.options().isOnTrial()) {
                 next =
@@ -624,11 +624,11 @@ final class LocalGroupCoordinator {
             }
             if (hasSuccessor
                     && end != null
-                    && share.owner() != null
-                    && receipt.skipsOnly(share.failed())) {
+                    && partition.owner() != null
+                    && receipt.skipsOnly(partition.failed())) {
                 next =
                         withFailureOf(
-                                share.owner(),
+                                partition.owner(),
                                 new Unacknowledged(Map.of(id, end), events.only()),
                                 next);
             }

@@ -13,7 +13,7 @@ import io.sierra.protocol.internal.ProcessorKeys;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.groups.internal.GroupReport;
 import io.sierra.server.internal.SystemStream;
-import io.sierra.storage.check.PendingCut;
+import io.sierra.storage.check.PendingRewind;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.EventViews;
@@ -34,15 +34,15 @@ record ProcessorCheckpoints(Node node, ListedStream stream) {
     private static final Duration RETRY_BACKOFF = Duration.ofMillis(10);
     private static final String NAME = SystemStreamKind.Names.PROCESSOR_CHANGED;
 
-    /** Lists the applied cuts. */
+    /** Lists the applied rewinds. */
     private static final String RESET = NOTE + ProcessorKeys.RESET;
 
-    private static final String CUT_TIME = NOTE + "cut_at";
+    private static final String REWIND_TIME = NOTE + "cut_at";
 
     private record Stored(long version, Properties state) {}
 
     /** Returns the positions to which losses have moved the processor, or null. */
-    GroupReport.@Nullable Cut rewinds() throws IOException {
+    GroupReport.@Nullable Rewind rewinds() throws IOException {
         try {
             Properties state = read().map(Stored::state).orElseGet(Properties::new);
             Map<Integer, Long> rewound = new TreeMap<>();
@@ -55,14 +55,17 @@ record ProcessorCheckpoints(Node node, ListedStream stream) {
             }
             return rewound.isEmpty()
                     ? null
-                    : new GroupReport.Cut(Long.parseLong(state.getProperty(CUT_TIME)), rewound);
+                    : new GroupReport.Rewind(
+                            Long.parseLong(state.getProperty(REWIND_TIME)), rewound);
         } catch (IllegalArgumentException _) {
             return null; // not the state of a processor
         }
     }
 
-    /** Returns the new positions of the partitions in which the processor had passed the cut. */
-    Map<Integer, Long> rewindTo(PendingCut cut) throws GroupException, IOException {
+    /**
+     * Returns the new positions of the partitions in which the processor had passed lost events.
+     */
+    Map<Integer, Long> rewindTo(PendingRewind rewind) throws GroupException, IOException {
         Map<Integer, Long> rewound = new TreeMap<>();
         var _ =
                 new SystemStream<>(
@@ -74,7 +77,7 @@ record ProcessorCheckpoints(Node node, ListedStream stream) {
                         .compareAndAppend(() -> {
                             rewound.clear();
                             try {
-                                return prepare(cut, rewound);
+                                return prepare(rewind, rewound);
                             } catch (IllegalArgumentException _) {
                                 return null; // not the state of a processor
                             }
@@ -83,7 +86,7 @@ record ProcessorCheckpoints(Node node, ListedStream stream) {
     }
 
     /** Limits a comma-separated list of positions, which is in the order of the partitions. */
-    private static String limited(String positions, PendingCut cut) {
+    private static String limited(String positions, PendingRewind rewind) {
         String[] each = positions.isEmpty() ? new String[0] : positions.split(",", -1);
         Arrays.setAll(
                 each,
@@ -91,7 +94,7 @@ record ProcessorCheckpoints(Node node, ListedStream stream) {
                         Long.toString(
                                 Math.min(
                                         Long.parseLong(each[id]),
-                                        cut.ends().getOrDefault(id, Long.MAX_VALUE))));
+                                        rewind.ends().getOrDefault(id, Long.MAX_VALUE))));
         return String.join(",", each);
     }
 
@@ -116,10 +119,10 @@ record ProcessorCheckpoints(Node node, ListedStream stream) {
         return Optional.of(new Stored(last.get().getKey(), state));
     }
 
-    private SystemStream.@Nullable Change prepare(PendingCut cut, Map<Integer, Long> rewound)
+    private SystemStream.@Nullable Change prepare(PendingRewind rewind, Map<Integer, Long> rewound)
             throws IOException {
         Stored last = read().orElse(null);
-        String revision = "cut-" + cut.millis();
+        String revision = "cut-" + rewind.millis();
         if (last == null || last.state.getProperty(RESET, "").contains(revision + ";")) {
             return null;
         }
@@ -129,12 +132,12 @@ record ProcessorCheckpoints(Node node, ListedStream stream) {
         state.computeIfPresent(
                 SELECTIONS, (_, text) -> text.toString().replaceFirst("^.+", revision));
         state.computeIfPresent(
-                NOTE + ProcessorKeys.START, (_, starts) -> limited(starts.toString(), cut));
+                NOTE + ProcessorKeys.START, (_, starts) -> limited(starts.toString(), rewind));
         for (String key : state.stringPropertyNames()) {
             String[] parts = key.split("\\.", -1);
             Long end =
                     parts.length > 1 && parts[1].matches("\\d+")
-                            ? cut.ends().get(Integer.valueOf(parts[1]))
+                            ? rewind.ends().get(Integer.valueOf(parts[1]))
                             : null;
             if (end == null) {
                 continue;
@@ -143,7 +146,7 @@ record ProcessorCheckpoints(Node node, ListedStream stream) {
                 state.setProperty(key, end.toString());
                 state.remove(ANCHOR + parts[1]);
                 state.setProperty(REWOUND + parts[1], end.toString());
-                state.setProperty(CUT_TIME, Long.toString(cut.millis()));
+                state.setProperty(REWIND_TIME, Long.toString(rewind.millis()));
                 rewound.put(Integer.valueOf(parts[1]), end);
             } else if (key.startsWith(PARKED) && Long.parseLong(parts[parts.length - 1]) >= end) {
                 state.remove(key);

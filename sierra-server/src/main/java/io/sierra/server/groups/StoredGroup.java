@@ -77,7 +77,7 @@ record StoredGroup(
     }
 
     /** Describes the state that replaces a change whose predecessor is lost. */
-    StoredGroup cutOff(GroupState safe, long newVersion, byte[] payload) {
+    StoredGroup afterGap(GroupState safe, long newVersion, byte[] payload) {
         return new StoredGroup(
                 newVersion,
                 Arrays.hashCode(payload),

@@ -92,7 +92,7 @@ public final class SlowLog {
                         nextId++,
                         TimeUnit.MILLISECONDS.toSeconds(clock.millis()),
                         TimeUnit.NANOSECONDS.toMicros(nanos),
-                        cut(shownOf(request)),
+                        truncate(shownOf(request)),
                         clientAddress,
                         clientName));
         heldBytes += bytesOf(entries.getFirst());
@@ -145,15 +145,15 @@ public final class SlowLog {
         return bytes;
     }
 
-    private static List<byte[]> cut(Arguments request) {
+    private static List<byte[]> truncate(Arguments request) {
         List<byte[]> arguments = new ArrayList<>(request.count());
         for (int i = 0; i < request.count(); i++) {
-            arguments.add(cut(request.bytes(i)));
+            arguments.add(truncate(request.bytes(i)));
         }
         return arguments;
     }
 
-    private static byte[] cut(byte[] argument) {
+    private static byte[] truncate(byte[] argument) {
         int more = argument.length - MAX_ARGUMENT_BYTES;
         if (more <= 0) {
             return argument;

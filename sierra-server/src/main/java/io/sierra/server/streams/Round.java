@@ -164,7 +164,8 @@ public final class Round {
     }
 
     /**
-     * Reserves memory for the entries that will become pending, and cuts off those without room.
+     * Reserves memory for the entries that will become pending, and omits the entries that do not
+     * fit.
      */
     private Offer withinLimits(Offer offer, StreamGroup group) {
         List<Entry> entries = offer.entries();

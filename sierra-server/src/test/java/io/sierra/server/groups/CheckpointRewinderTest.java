@@ -18,7 +18,7 @@ import io.sierra.server.groups.internal.PartitionState;
 import io.sierra.server.groups.internal.Receipt;
 import io.sierra.server.internal.ConsumerClock;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.check.PendingCut;
+import io.sierra.storage.check.PendingRewind;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.EventViews;
 import io.sierra.storage.read.internal.FirstEvent;
@@ -57,13 +57,13 @@ final class CheckpointRewinderTest {
         node.close();
     }
 
-    private void rewind(PendingCut cut) throws IOException {
+    private void rewind(PendingRewind cut) throws IOException {
         cut.withFinished(Set.of(), node.directory());
         try (CheckpointRewinder rewinder = new CheckpointRewinder(node, ConsumerClock.SYSTEM)) {
             rewinder.start();
             rewinder.await(Duration.ofMinutes(1));
         }
-        assertThat(PendingCut.readAll(node.directory())).isEmpty();
+        assertThat(PendingRewind.readAll(node.directory())).isEmpty();
     }
 
     @Test
@@ -82,7 +82,7 @@ final class CheckpointRewinderTest {
                         List.of(
                                 new PartitionState(100, null, parked),
                                 new PartitionState(7, null))));
-        PendingCut cut = new PendingCut(1, Map.of(0, 80L, 1, 9L), Set.of());
+        PendingRewind cut = new PendingRewind(1, Map.of(0, 80L, 1, 9L), Set.of());
 
         rewind(cut);
 
@@ -118,7 +118,7 @@ parked.0.80=b
                 new Command.Append(
                         key, NewEvent.of(PROCESSOR.toString(), "ProcessorChanged", before)));
 
-        rewind(new PendingCut(1, Map.of(0, 80L), Set.of()));
+        rewind(new PendingRewind(1, Map.of(0, 80L), Set.of()));
 
         byte[] after =
                 FirstEvent.inStream(
@@ -139,7 +139,7 @@ parked.0.80=b
                         "note.cut_at=1",
                         "note.reset=cut-1;");
         assertThat(new CheckpointRewinder(node, ConsumerClock.SYSTEM).rewoundProcessors())
-                .isEqualTo(Map.of(PROCESSOR, new GroupReport.Cut(1, Map.of(0, 80L))));
+                .isEqualTo(Map.of(PROCESSOR, new GroupReport.Rewind(1, Map.of(0, 80L))));
     }
 
     @Test
@@ -152,12 +152,12 @@ parked.0.80=b
                         0,
                         List.of(),
                         List.of(new PartitionState(100, null), new PartitionState(7, null))));
-        List<PendingCut> cuts =
+        List<PendingRewind> cuts =
                 List.of(
-                        new PendingCut(3, Map.of(0, 80L), Set.of()),
-                        new PendingCut(1, Map.of(0, 85L), Set.of()),
-                        new PendingCut(2, Map.of(0, 70L), Set.of()));
-        for (PendingCut cut : cuts) {
+                        new PendingRewind(3, Map.of(0, 80L), Set.of()),
+                        new PendingRewind(1, Map.of(0, 85L), Set.of()),
+                        new PendingRewind(2, Map.of(0, 70L), Set.of()));
+        for (PendingRewind cut : cuts) {
             rewind(cut);
         }
         stream.refresh();
@@ -165,7 +165,7 @@ parked.0.80=b
                 .isEqualTo(70);
         stream.change(known -> known.moved(new Receipt(0, 90, 0)));
 
-        for (PendingCut cut : cuts) {
+        for (PendingRewind cut : cuts) {
             rewind(cut);
         }
 

@@ -202,7 +202,7 @@ final class LocalGroupCoordinatorTest {
         ConsumerGroup parked = new ConsumerGroup(ALL, 0, List.of(), List.of(share));
 
         var obsolete =
-                new ObsoleteFailureDetector(
+                new ObsoleteRetryFinder(
                                 node,
                                 new FailureLog(stream().streamId(), ConsumerClock.SYSTEM),
                                 ConsumerClock.SYSTEM)

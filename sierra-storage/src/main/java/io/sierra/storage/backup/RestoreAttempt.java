@@ -25,7 +25,7 @@ import io.sierra.storage.backup.internal.restore.UnfinishedStoreDevice;
 import io.sierra.storage.backup.internal.targets.BackupId;
 import io.sierra.storage.backup.internal.targets.DamagedTargetException;
 import io.sierra.storage.check.IncompletePartitionMarker;
-import io.sierra.storage.check.PendingCut;
+import io.sierra.storage.check.PendingRewind;
 import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.segment.SegmentId;
@@ -308,7 +308,7 @@ public final class RestoreAttempt {
             ends.put(id, heads.endOf(id));
         }
         if (!ends.isEmpty()) {
-            var _ = PendingCut.create(device, ends);
+            var _ = PendingRewind.create(device, ends);
             points.optionForMoreThan(manifest)
                     .map(RestoreProblem.LongerEarlierPoint::new)
                     .ifPresent(problems::add);

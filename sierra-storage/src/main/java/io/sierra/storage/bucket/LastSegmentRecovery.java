@@ -73,7 +73,7 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     private @Nullable ByteBuffer unsyncedTail;
 
     /** True if the index may be split at a bookmark, which would hide earlier corruption. */
-    private boolean mayCutIndex = true;
+    private boolean maySplitIndex = true;
 
     /** Describes the first corrupt range whose contents are unknown. */
     private @Nullable String firstDoubt;
@@ -295,7 +295,7 @@ final class LastSegmentRecovery implements LogWalk.Listener {
 
     @Override
     public void onFrame(FrameReader frame) {
-        cutLongIndex(frame.fileOffset());
+        splitLongIndex(frame.fileOffset());
         notedDurableEnd = Math.max(notedDurableEnd, frame.durableEnd());
         framesEnd = frame.fileOffset() + frame.storedBytes();
         if (frame.kind().isLogEntry()) {
@@ -316,12 +316,12 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     }
 
     /** Ends the index part when it holds more events than a running bucket keeps in memory. */
-    private void cutLongIndex(long offset) {
-        if (mayCutIndex
+    private void splitLongIndex(long offset) {
+        if (maySplitIndex
                 && index.itemCount()
                         > (long) BucketWriter.MAX_INDEXES * files.lengths().maxEvents()) {
-            mayCutIndex = lastCorruption < 0 && logs.keySet().stream().allMatch(walk::isWhole);
-            if (mayCutIndex) {
+            maySplitIndex = lastCorruption < 0 && logs.keySet().stream().allMatch(walk::isWhole);
+            if (maySplitIndex) {
                 logs.values().forEach(PartitionLog::publish);
                 index = indexes.cut(index, () -> PartitionLog.bookmark(offset, logs.values()));
             }

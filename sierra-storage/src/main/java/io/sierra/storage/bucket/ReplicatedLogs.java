@@ -254,10 +254,10 @@ public final class ReplicatedLogs implements AutoCloseable {
     }
 
     /** Chains a partial expired range to this log's last sequence and digest (invariant X5). */
-    private static EncodedEntry chained(EncodedEntry cut, PartitionLog log) {
-        Checkpoint.Position before = log.positionAfter(cut.logIndex() - 1);
+    private static EncodedEntry chained(EncodedEntry suffix, PartitionLog log) {
+        Checkpoint.Position before = log.positionAfter(suffix.logIndex() - 1);
         long sequence = before.nextSequence();
-        LostEntries run = cut.run();
+        LostEntries run = suffix.run();
         if (run.endSequence() - sequence <= run.lastLogIndex() - run.logIndex()) {
             throw new MisfitException(
                     "entries %d to %d of partition %d cannot have the sequences from %d to %d: each entry needs at least one sequence"

@@ -225,11 +225,11 @@ final class CatalogueMaintainer implements AutoCloseable {
         }
         CatalogueFileId id =
                 idOf(new SegmentRange(segment, segment))
-                        .ofPart(place.part(), isLast && !scanner.isCutShort());
+                        .ofPart(place.part(), isLast && !scanner.isIncomplete());
         if (id.isPart()) files.deletePartsFrom(place);
         selections.add(id, events);
         writeRows(place, id, rows, pace);
-        return !scanner.isCutShort();
+        return !scanner.isIncomplete();
     }
 
     private void writeRows(

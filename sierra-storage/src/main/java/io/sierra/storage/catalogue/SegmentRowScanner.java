@@ -24,7 +24,7 @@ final class SegmentRowScanner {
     private final EventRowAggregator rows = new EventRowAggregator();
     private long maxEvents = Long.MAX_VALUE;
     private long events;
-    private boolean isCutShort;
+    private boolean isIncomplete;
 
     SegmentRowScanner(int segment, BooleanSupplier cancelled) {
         this.segment = segment;
@@ -37,8 +37,8 @@ final class SegmentRowScanner {
     }
 
     /** Returns true if the limit has left frames unread. */
-    boolean isCutShort() {
-        return isCutShort;
+    boolean isIncomplete() {
+        return isIncomplete;
     }
 
     /**
@@ -109,7 +109,7 @@ final class SegmentRowScanner {
         cursor.setSequential(true, /* isBackwards= */ false);
         for (int i = 0; i < locations.length; i++) {
             if (events >= maxEvents) {
-                isCutShort = true;
+                isIncomplete = true;
                 return;
             }
             if ((i & CANCEL_CHECK_MASK) == 0 && cancelled.getAsBoolean()) {

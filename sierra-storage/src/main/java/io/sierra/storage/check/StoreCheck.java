@@ -49,8 +49,8 @@ public final class StoreCheck {
         for (int bucket = 0; bucket < files.partitioning().bucketCount(); bucket++) {
             for (SegmentFile segment :
                     isVerify ? files.segments(bucket) : files.segmentsToScrub(bucket)) {
-                boolean isCut = segment.kind() == SegmentFile.Kind.OPEN && !isVerify;
-                SegmentFile read = isCut ? files.beforeLastBookmark(segment) : segment;
+                boolean endsAtBookmark = segment.kind() == SegmentFile.Kind.OPEN && !isVerify;
+                SegmentFile read = endsAtBookmark ? files.beforeLastBookmark(segment) : segment;
                 if (read != null && read.hasFrames()) {
                     bytes += read.dataBytes();
                 }

@@ -69,9 +69,9 @@ public final class MappingCache implements AutoCloseable {
             FileMapping mapping = mappings.get(path);
             if (mapping == null) {
                 FileMapping fresh = new FileMapping(path);
-                if (mappings.putIfAbsent(path, fresh) == null) return share(fresh);
+                if (mappings.putIfAbsent(path, fresh) == null) return toLease(fresh);
             } else if (mapping.tryRetain()) {
-                return share(mapping);
+                return toLease(mapping);
             }
         }
         throw new IllegalStateException("the store is closed");
@@ -95,7 +95,7 @@ public final class MappingCache implements AutoCloseable {
         public Lease acquire() throws IOException {
             FileMapping mapping = last;
             if (mapping != null && mapping.tryRetain()) {
-                if (!mapping.isEvicted()) return share(mapping);
+                if (!mapping.isEvicted()) return toLease(mapping);
                 release(mapping);
             }
             Lease lease = MappingCache.this.acquire(path);
@@ -134,7 +134,7 @@ public final class MappingCache implements AutoCloseable {
     }
 
     /** Turns the caller's reference into a lease, loading the mapping if necessary. */
-    private Lease share(FileMapping mapping) throws IOException {
+    private Lease toLease(FileMapping mapping) throws IOException {
         if (mapping.isLoaded() || !load(mapping)) {
             hits.increment();
             return lease(mapping);

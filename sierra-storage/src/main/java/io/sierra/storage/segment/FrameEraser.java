@@ -108,7 +108,7 @@ public final class FrameEraser {
             FrameStamp stamp) {
         int start = target.position();
         int bodyLength = (int) frame.lengthBytes() - FrameLayout.HEADER_LENGTH;
-        // The frames of older releases lack the watermarks at the end, which are cut off again.
+        // The frames of older releases lack the watermarks at the end, which are removed again.
         ByteBuffer body = ByteBuffer.allocate(2 * bodyLength).order(ByteOrder.LITTLE_ENDIAN);
         if (frame.kind() == FrameKind.CHECKPOINT) {
             putCheckpoint(frame, erasedNanos, target, stamp);

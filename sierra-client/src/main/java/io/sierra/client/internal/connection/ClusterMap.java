@@ -80,7 +80,7 @@ record ClusterMap(int reporter, Map<Integer, Node> nodes, Map<Integer, Partition
     }
 
     /**
-     * Returns true if the map shows that a partition has no quorum. The reporter may be cut off
+     * Returns true if the map shows that a partition has no quorum. The reporter may be isolated
      * from other nodes, so a node that the client can reach counts as up.
      */
     boolean lacksQuorum(int partition, IntPredicate isReachable) {

@@ -58,7 +58,7 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     private final ClientContext context;
     private final HandledEventsRegistrar registration;
-    private final PartitionAssignor share;
+    private final PartitionAssignor assignor;
     private final ProcessorWorker<?> worker;
     private final ExpiredEvents expired;
     private final PositionVerifier verifier;
@@ -157,13 +157,13 @@ public final class ProcessorRunner extends SubscriptionTask {
     public ProcessorRunner(
             ClientContext context,
             HandledEventsRegistrar registration,
-            PartitionAssignor share,
+            PartitionAssignor assignor,
             ProcessorWorker<?> worker,
             ExpiredEvents expired) {
         this.expired = expired;
         this.context = context;
         this.registration = registration;
-        this.share = share;
+        this.assignor = assignor;
         this.worker = worker;
         if (expired.stopsProcessor()) {
             worker.requireEveryEvent();
@@ -283,7 +283,7 @@ public final class ProcessorRunner extends SubscriptionTask {
                 subscribe();
             }
             view = view.withParked(stored.parked());
-            worker.onTick(partitions, stored, share.mayHaveOlderClient(), expired);
+            worker.onTick(partitions, stored, assignor.mayHaveOlderClient(), expired);
             failedTicks = 0;
             view = view.withBlockedReason("");
             renewCaughtUp();
@@ -423,7 +423,7 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     /** Renews the partition assignment; returns true if the processor must resubscribe. */
     private boolean renewPartitions() throws Exception {
-        Set<Integer> own = share.renew(isSuperseded());
+        Set<Integer> own = assignor.renew(isSuperseded());
         Set<Integer> lost = new TreeSet<>();
         Set<Integer> added = new TreeSet<>(own);
         partitions.forEach((partition, queue) -> {
@@ -602,7 +602,7 @@ public final class ProcessorRunner extends SubscriptionTask {
             queues.forEach(this::forget);
             try {
                 registration.end(view.selections());
-                share.end();
+                assignor.end();
             } catch (Exception e) {
                 LOG.log(
                         Level.DEBUG,

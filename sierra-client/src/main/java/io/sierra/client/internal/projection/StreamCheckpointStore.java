@@ -187,7 +187,7 @@ public final class StreamCheckpointStore implements CheckpointStore {
     public boolean awaitRewind(String reset) throws InterruptedException {
         for (int i = 0; i < REWIND_CHECKS; i++) {
             for (Recorded<RawEvent> state : streams.readLast(stream, 2)) {
-                if (!reset.startsWith(cutsIn(state))) {
+                if (!reset.startsWith(rewindsIn(state))) {
                     return true;
                 }
             }
@@ -206,8 +206,8 @@ public final class StreamCheckpointStore implements CheckpointStore {
         return new CheckpointProperties(parsed);
     }
 
-    /** Returns the list of cuts to which the server has rewound a state. The list only grows. */
-    private static String cutsIn(Recorded<RawEvent> state) {
+    /** Returns the list of rewinds that the server has applied to a state. The list only grows. */
+    private static String rewindsIn(Recorded<RawEvent> state) {
         return parse(state.event()).note(ProjectionReset.NOTE);
     }
 
@@ -228,10 +228,10 @@ public final class StreamCheckpointStore implements CheckpointStore {
      * can reuse the version of a lost state, which a waiting append still expects.
      */
     private Recorded<RawEvent> currentState(Recorded<RawEvent> last) {
-        String cuts = cutsIn(last);
+        String rewinds = rewindsIn(last);
         return streams.readLast(stream, 2).stream()
                 .filter(state ->
-                        state.version() < last.version() && !cuts.startsWith(cutsIn(state)))
+                        state.version() < last.version() && !rewinds.startsWith(rewindsIn(state)))
                 .findFirst()
                 .orElse(last);
     }
@@ -240,7 +240,7 @@ public final class StreamCheckpointStore implements CheckpointStore {
         Recorded<RawEvent> current = currentState(last);
         if (!new CheckpointProperties(properties)
                 .note(ProjectionReset.NOTE)
-                .startsWith(cutsIn(current))) {
+                .startsWith(rewindsIn(current))) {
             unsaved.clear();
             version = -1; // the loss may have lowered the stream's version
         }

@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares an idle subscription with the leaders' end positions, because a node that is cut off or
+ * Compares an idle subscription with the leaders' end positions, because a node that is isolated or
  * stalled may keep replying without new events.
  */
 final class IdleSubscriptionCheck {

@@ -27,7 +27,7 @@ public class PageWriter implements EventVisitor {
     private final int maxMetadataBytes;
     private final int maxPayloadBytes;
     private int count;
-    private long cutAt = ScanRange.NO_MORE;
+    private long firstOmitted = ScanRange.NO_MORE;
 
     /** Creates an empty page of complete events. */
     public PageWriter(Frames events, RespVersion version, int maxBytes, int longFromBytes) {
@@ -81,7 +81,7 @@ public class PageWriter implements EventVisitor {
     @Override
     public final boolean onEvent(EventView event) {
         if (count > 0 && events.lengthBytes() + lengthBytes(event) > maxBytes) {
-            cutAt = position.applyAsLong(event);
+            firstOmitted = position.applyAsLong(event);
             return false;
         }
         write(event, writer);
@@ -108,12 +108,12 @@ public class PageWriter implements EventVisitor {
 
     /** Returns true if an event was omitted because the page is full. */
     public final boolean isCut() {
-        return cutAt != ScanRange.NO_MORE;
+        return firstOmitted != ScanRange.NO_MORE;
     }
 
     /** Returns the position of the first omitted event, or {@link ScanRange#NO_MORE}. */
-    final long cutAt() {
-        return cutAt;
+    final long firstOmitted() {
+        return firstOmitted;
     }
 
     private long lengthBytes(EventView event) {

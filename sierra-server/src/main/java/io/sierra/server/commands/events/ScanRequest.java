@@ -69,7 +69,7 @@ record ScanRequest(
                 ByteBufUtil.writeAscii(events.bytes(), "{\"events\":[");
             }
             long rest = pageReader.read(page);
-            long next = page.cutAt() == ScanRange.NO_MORE ? rest : page.cutAt();
+            long next = page.firstOmitted() == ScanRange.NO_MORE ? rest : page.firstOmitted();
             boolean includesNext = !range.selection().isEverything() || !prefixes.isEmpty();
             if (fields.isJson()) {
                 boolean more = next != ScanRange.NO_MORE;

@@ -360,8 +360,8 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     /** Also skips the events that a late acknowledgement of another consumer has covered. */
     @Override
     public void assignWithFailures(
-            SortedMap<Integer, Long> partitions, long generation, List<PartitionState> shares) {
-        super.assignWithFailures(partitions, generation, shares);
+            SortedMap<Integer, Long> partitions, long generation, List<PartitionState> states) {
+        super.assignWithFailures(partitions, generation, states);
         for (int each : tracker.snapshot().reading().keySet()) {
             tracker.onRead(each, partitions.getOrDefault(each, 0L));
         }

@@ -187,13 +187,15 @@ final class GroupReplies {
         int maxDeliveries = status.group().maxDeliveries();
         List<GroupReport.Failed> parked = report.parked();
         List<GroupReport.Failed> pauses = report.pauses();
-        GroupReport.Cut cut =
-                report.cut() == null || report.cut().rewound().isEmpty() ? null : report.cut();
+        GroupReport.Rewind rewind =
+                report.rewind() == null || report.rewind().rewound().isEmpty()
+                        ? null
+                        : report.rewind();
         int retrying = report.counts().retrying();
         out.mapHeader(
                 5
                         + (retrying == 0 ? 0 : 1)
-                        + (cut == null ? 0 : 1)
+                        + (rewind == null ? 0 : 1)
                         + (pauses.isEmpty() ? 0 : 1)
                         + (unreadable.isEmpty() ? 0 : 1)
                         + (timeout == null ? 0 : 1)
@@ -241,8 +243,8 @@ final class GroupReplies {
             out.bulk("delayed_streams");
             out.integer(report.counts().delayed());
         }
-        if (cut != null) {
-            write(cut, out);
+        if (rewind != null) {
+            write(rewind, out);
         }
         if (retrying > 0) {
             out.bulk("retrying_streams");
@@ -250,10 +252,10 @@ final class GroupReplies {
         }
     }
 
-    private static void write(GroupReport.Cut cut, RespWriter out) {
+    private static void write(GroupReport.Rewind rewind, RespWriter out) {
         out.bulk("rewound");
-        out.arrayHeader(cut.rewound().size());
-        cut.rewound()
+        out.arrayHeader(rewind.rewound().size());
+        rewind.rewound()
                 .forEach((id, next) -> {
                     out.mapHeader(3);
                     out.bulk("partition_id");
@@ -261,7 +263,7 @@ final class GroupReplies {
                     out.bulk("next");
                     out.integer(next);
                     out.key(TIME);
-                    out.integer(cut.millis());
+                    out.integer(rewind.millis());
                 });
     }
 

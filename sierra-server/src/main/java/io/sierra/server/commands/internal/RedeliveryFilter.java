@@ -20,12 +20,12 @@ public record RedeliveryFilter(long round, long next, long suspectsEnd, FailedSt
     /** Delivers all events, as many at a time as the window allows. */
     static final RedeliveryFilter PLAIN = new RedeliveryFilter(0, 0, 0, FailedStreams.NONE);
 
-    static RedeliveryFilter of(PartitionState share) {
+    static RedeliveryFilter of(PartitionState partition) {
         return new RedeliveryFilter(
-                share.failures().epoch(),
-                share.next(),
-                share.failures().suspectsEnd(),
-                share.failures().failed());
+                partition.failures().epoch(),
+                partition.next(),
+                partition.failures().suspectsEnd(),
+                partition.failures().failed());
     }
 
     RedeliveryFilter advanced(StreamProgress progress) {

@@ -191,12 +191,12 @@ public abstract class TrackedMember implements GroupMember {
 
     @Override
     public void assignWithFailures(
-            SortedMap<Integer, Long> partitions, long generation, List<PartitionState> shares) {
+            SortedMap<Integer, Long> partitions, long generation, List<PartitionState> states) {
         Map<Integer, RedeliveryFilter> filters = new HashMap<>();
         for (int partitionId : partitions.keySet()) {
-            PartitionState share = shares.get(partitionId);
-            if (share.failures().epoch() != 0 || !share.failures().failed().isEmpty()) {
-                filters.put(partitionId, RedeliveryFilter.of(share));
+            PartitionState partition = states.get(partitionId);
+            if (partition.failures().epoch() != 0 || !partition.failures().failed().isEmpty()) {
+                filters.put(partitionId, RedeliveryFilter.of(partition));
             }
         }
         assign(new GroupInstruction.Assign(partitions, generation, filters));

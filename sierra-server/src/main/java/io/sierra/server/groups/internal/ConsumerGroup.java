@@ -261,7 +261,7 @@ public record ConsumerGroup(
         return with(members, moved);
     }
 
-    /** Applies a late acknowledgement, whoever owns the partition. Never shortens a later retry. */
+    /** Applies a late acknowledgement, also from a former owner. Never shortens a later retry. */
     public ConsumerGroup moved(Receipt receipt) {
         PartitionState partition = partitions.get(receipt.partitionId());
         return receipt.skipsOnly(partition.failed())
@@ -309,7 +309,7 @@ public record ConsumerGroup(
     }
 
     /** Forgets all progress and failures from the given sequences on, by partition id. */
-    public ConsumerGroup cutAt(Map<Integer, Long> ends) {
+    public ConsumerGroup rewoundTo(Map<Integer, Long> ends) {
         List<PartitionState> states = new ArrayList<>(partitions);
         ends.forEach((id, end) -> {
             PartitionState partition = states.get(id);

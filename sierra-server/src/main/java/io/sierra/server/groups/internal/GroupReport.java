@@ -17,14 +17,14 @@ public record GroupReport(
         Counts counts,
         List<Failed> parked,
         List<Failed> pauses,
-        @Nullable Cut cut) {
+        @Nullable Rewind rewind) {
     /**
      * The latest loss of events, and where it has moved the checkpoints to, by partition id.
      *
-     * @param earlier the times of the cuts that a group has applied before this one
+     * @param earlier the times of the rewinds that a group has applied before this one
      */
-    public record Cut(long millis, Map<Integer, Long> rewound, List<Long> earlier) {
-        public Cut(long millis, Map<Integer, Long> rewound) {
+    public record Rewind(long millis, Map<Integer, Long> rewound, List<Long> earlier) {
+        public Rewind(long millis, Map<Integer, Long> rewound) {
             this(millis, rewound, List.of());
         }
     }

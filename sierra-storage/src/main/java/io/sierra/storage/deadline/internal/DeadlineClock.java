@@ -81,7 +81,7 @@ public final class DeadlineClock {
      * Reads the clock.
      *
      * @param startsDuration true if a duration will count from this reading. If the clock has gone
-     *     back, a later correction then counts as a jump, which would cut the duration short
+     *     back, a later correction then counts as a jump, which would shorten the duration
      */
     Reading read(boolean startsDuration) {
         return read(startsDuration, /* isConfirmed= */ false);

@@ -15,7 +15,7 @@ import io.sierra.cluster.routing.Sender;
 import io.sierra.cluster.writers.internal.membership.RecoveryMessage.Request;
 import io.sierra.cluster.writers.internal.membership.RecoveryMessage.Response;
 import io.sierra.cluster.writers.internal.membership.RecoveryPlan.Copy;
-import io.sierra.storage.check.PendingCut;
+import io.sierra.storage.check.PendingRewind;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -52,7 +52,7 @@ public final class PartitionRecovery {
     private final RemotePartitions remote;
     private final Sender sender;
     private final Map<Long, CompletableFuture<Response>> pending = new ConcurrentHashMap<>();
-    private final CompletableFuture<RecoveryRequest.CutReceiver> cutReceiver =
+    private final CompletableFuture<RecoveryRequest.RewindReceiver> rewindReceiver =
             new CompletableFuture<>();
 
     public PartitionRecovery(
@@ -70,8 +70,8 @@ public final class PartitionRecovery {
         this.sender = sender;
     }
 
-    public void onCut(RecoveryRequest.CutReceiver receiver) {
-        cutReceiver.complete(receiver);
+    public void onRewind(RecoveryRequest.RewindReceiver receiver) {
+        rewindReceiver.complete(receiver);
     }
 
     public List<RecoveryOutcome> run(RecoveryRequest request, ClusterStatus status)
@@ -105,11 +105,11 @@ public final class PartitionRecovery {
                         Objects.requireNonNull(source.copies().get(each.partitionId()).log())
                                 .endSequence());
             }
-            PendingCut cut = request.listener().beforeCut(ends);
+            PendingRewind rewind = request.listener().beforeLoss(ends);
             askAll(
                     survivors.stream().filter(node -> node != ownNode).toList(),
-                    new RecoveryMessage.Force(List.of(), cut));
-            askAll(survivors, new RecoveryMessage.Force(forced, /* cut= */ null));
+                    new RecoveryMessage.Force(List.of(), rewind));
+            askAll(survivors, new RecoveryMessage.Force(forced, /* rewind= */ null));
         }
         return plans.stream().map(RecoveryPlan::outcome).toList();
     }
@@ -247,8 +247,8 @@ public final class PartitionRecovery {
     }
 
     private void force(RecoveryMessage.Force request) throws IOException {
-        if (request.cut() != null) {
-            cutReceiver.getNow(_ -> {}).accept(request.cut());
+        if (request.rewind() != null) {
+            rewindReceiver.getNow(_ -> {}).accept(request.rewind());
         }
         for (ForcedVoters forced : request.configurations()) {
             if (forced.voters().getFirst().node() == ownNode) {

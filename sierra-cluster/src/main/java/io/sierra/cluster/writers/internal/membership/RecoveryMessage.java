@@ -1,12 +1,13 @@
 package io.sierra.cluster.writers.internal.membership;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.cluster.membership.internal.LostDisks;
 import io.sierra.cluster.partition.internal.ForcedVoters;
-import io.sierra.storage.check.PendingCut;
+import io.sierra.storage.check.PendingRewind;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -46,10 +47,12 @@ public record RecoveryMessage(long id, Body body) {
     record Reject(LostDisks disks) implements Request {}
 
     /**
-     * Asks the receiver to store the cut, and to append the configurations in which it is the first
-     * voter.
+     * Asks the receiver to store the rewind, and to append the configurations in which it is the
+     * first voter.
      */
-    record Force(List<ForcedVoters> configurations, @Nullable PendingCut cut) implements Request {}
+    record Force(
+            List<ForcedVoters> configurations, @JsonProperty("cut") @Nullable PendingRewind rewind)
+            implements Request {}
 
     /** Has an empty {@code error} on success, and for {@link Inspect} a copy per partition. */
     record Response(String error, List<RecoveryPlan.Copy> copies) implements Body {}

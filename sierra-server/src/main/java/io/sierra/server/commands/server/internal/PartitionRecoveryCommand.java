@@ -40,7 +40,7 @@ public final class PartitionRecoveryCommand extends ImmediateCommand {
                 .beginBlocking(() ->
                         recover(
                                 new RecoveryRequest(
-                                        lost, isDryRun, client.commands().groups()::onCut),
+                                        lost, isDryRun, client.commands().groups()::onLoss),
                                 client));
     }
 

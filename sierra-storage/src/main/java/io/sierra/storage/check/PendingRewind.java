@@ -17,29 +17,29 @@ import java.util.regex.Pattern;
  * Records that partitions have lost their newest events, until the server has rewound the
  * checkpoints of all consumers. Stored before any new event can reuse a sequence.
  *
- * @param millis when the partitions were cut; also identifies the cut
+ * @param millis when the loss was accepted; also identifies the rewind
  * @param ends the first sequence that new events may reuse, by partition id
  * @param finished the partitions whose checkpoint streams are rewound
  */
 @Internal
-public record PendingCut(long millis, Map<Integer, Long> ends, Set<Integer> finished) {
+public record PendingRewind(long millis, Map<Integer, Long> ends, Set<Integer> finished) {
 
     private static final Pattern NAME = Pattern.compile("cut-\\d+\\.json");
 
-    /** Stores a new cut. */
-    public static PendingCut create(Device store, Map<Integer, Long> ends) throws IOException {
-        return new PendingCut(System.currentTimeMillis(), new TreeMap<>(ends), Set.of())
+    /** Stores a new rewind. */
+    public static PendingRewind create(Device store, Map<Integer, Long> ends) throws IOException {
+        return new PendingRewind(System.currentTimeMillis(), new TreeMap<>(ends), Set.of())
                 .write(store);
     }
 
-    public static List<PendingCut> readAll(Device store) throws IOException {
-        List<PendingCut> cuts = new ArrayList<>();
+    public static List<PendingRewind> readAll(Device store) throws IOException {
+        List<PendingRewind> rewinds = new ArrayList<>();
         for (String name : store.list("")) {
             if (NAME.matcher(name).matches()) {
                 try {
-                    cuts.add(
+                    rewinds.add(
                             new ObjectMapper()
-                                    .readValue(AtomicFile.read(store, name), PendingCut.class));
+                                    .readValue(AtomicFile.read(store, name), PendingRewind.class));
                 } catch (JsonProcessingException e) {
                     throw new IOException(
                             store.describe(name)
@@ -49,12 +49,12 @@ public record PendingCut(long millis, Map<Integer, Long> ends, Set<Integer> fini
                 }
             }
         }
-        return cuts;
+        return rewinds;
     }
 
     /** Stores the finished partitions. */
-    public PendingCut withFinished(Set<Integer> partitionIds, Device store) throws IOException {
-        return new PendingCut(millis, ends, Set.copyOf(partitionIds)).write(store);
+    public PendingRewind withFinished(Set<Integer> partitionIds, Device store) throws IOException {
+        return new PendingRewind(millis, ends, Set.copyOf(partitionIds)).write(store);
     }
 
     public void delete(Device store) throws IOException {
@@ -62,7 +62,7 @@ public record PendingCut(long millis, Map<Integer, Long> ends, Set<Integer> fini
         store.syncDirectory("");
     }
 
-    public PendingCut write(Device store) throws IOException {
+    public PendingRewind write(Device store) throws IOException {
         AtomicFile.write(store, path(), new ObjectMapper().writeValueAsBytes(this));
         return this;
     }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * because a repair leaves no tombstone, and again after each new tombstone or filter. Confined to
  * the group's thread.
  */
-final class ObsoleteFailureDetector {
+final class ObsoleteRetryFinder {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int READS_PER_CHECK = 2_000;
 
@@ -47,7 +47,7 @@ final class ObsoleteFailureDetector {
     /** A check of one partition's streams, as of the version of the partition's last tombstone. */
     private record Pass(long tombstone, FailedStreams streams, Queue<String> unchecked) {}
 
-    ObsoleteFailureDetector(Node node, FailureLog log, ConsumerClock clock) {
+    ObsoleteRetryFinder(Node node, FailureLog log, ConsumerClock clock) {
         this.clock = clock;
         this.dueNanos = clock.nanoTime();
         this.node = node;
