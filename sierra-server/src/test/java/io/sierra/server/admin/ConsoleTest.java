@@ -370,7 +370,7 @@ final class ConsoleTest {
             }
         }
         browser.open(server.page() + "#/streams/cause-payment?event=0");
-        browser.await(".event .links", "all events with client 7");
+        browser.await(".event .links", "events with client 7");
 
         browser.click(".event .links button");
 

@@ -120,7 +120,7 @@ export class EventView {
         const links = Object.entries(metadata.value ?? {}).flatMap(([name, id]) => {
             const kind = typeof id === 'string' && id ? name.replace(/[$_]/g, '').toLowerCase() : '';
             return kind === 'causationid' && UUID.test(id) && id !== event.event_id ? [[name, id, () => this.#follow(id)]]
-                : kind === 'correlationid' ? [[name, `all events with ${id}`, () => this.#correlated(id, event)]] : [];
+                : kind === 'correlationid' ? [[name, `events with ${id}`, () => this.#correlated(id, event)]] : [];
         });
         return links.length > 0 ? element('ul', {class: 'links', 'aria-label': 'Related events'},
             links.map(([name, title, go]) => element('li', {}, `${name}: `,

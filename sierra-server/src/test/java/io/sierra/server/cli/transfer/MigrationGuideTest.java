@@ -405,7 +405,16 @@ final class MigrationGuideTest {
             server.append("order-1", "{\"total\":1.5,\"customer\":\"user-123\"}", 1);
             server.snapshot("order-1", 2);
             server.append("order-2", "{\n  \"total\": 2, \"customer\": \"user-12\"\n}\n", 3);
-            server.append("order-3", "plain text", 4);
+            String customer = "{\"customer\":\"user-12\"}";
+            server.call(
+                    "EAPPEND",
+                    "order-3",
+                    "Added",
+                    "plain text",
+                    "METADATA",
+                    customer,
+                    "TIMESTAMP",
+                    4);
             for (String day : List.of("2027-01-04", "2027-01-05", "2027-01-06")) {
                 String metadata = "{\"correlation_id\":\"req-7f3a\"}";
                 server.call(
@@ -424,7 +433,7 @@ final class MigrationGuideTest {
         assertThat(duckDb("SELECT payload FROM 'request.jsonl'")).containsExactly("2027-01-05");
         assertThat(duckDb("SELECT stream FROM 'candidates.jsonl'")).contains("order-1");
         assertThat(duckDb("SELECT stream FROM 'user-12.jsonl'"))
-                .containsExactly("order-2", "user-12", "user-12", "user-12");
+                .containsExactly("order-2", "order-3", "user-12", "user-12", "user-12");
         assertThat(
                         duckDb(
                                 "SELECT count(*), max(timestamp), max(payload->>'total') FROM"

@@ -57,7 +57,8 @@ final class ExportFilter {
             names = "--events-only",
             description =
                     "Export only application events: no snapshots, erased events, deadlines or"
-                            + " system streams.")
+                            + " system streams. Speeds up a time range, and --name in a store"
+                            + " with deadlines.")
     private boolean isForApplicationEvents;
 
     private long skippedUserEvents;

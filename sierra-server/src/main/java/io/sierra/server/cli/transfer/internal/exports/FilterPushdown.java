@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link DeadlineExporter} must see every deadline record, and every later event that could
  * cancel the deadline. An export with deadlines therefore never passes its time range, and passes
- * the name only up to a partition's first record.
+ * the name only up to a partition's first deadline record.
  *
  * <p>{@link ExportFilter} checks each event again, so a filter that an older server rejects is left
  * out. Only the text search depends on the server.
@@ -41,10 +41,10 @@ final class FilterPushdown {
             always.addAll(ifAccepted(prefixes()));
         }
         if (!filter.includesDeadlines()) {
-            always.addAll(ifAccepted(nameOr(List.of())));
+            always.addAll(ifAccepted(names(List.of())));
             always.addAll(ifAccepted(timeRange()));
         } else if (isOfPartitions) {
-            untilDeadline.addAll(ifAccepted(nameOr(SystemStreamKind.DEADLINE.eventNames())));
+            untilDeadline.addAll(ifAccepted(names(SystemStreamKind.DEADLINE.eventNames())));
         }
         ExportScanSpec.Filters filters = new ExportScanSpec.Filters(always, untilDeadline);
         return scans.stream().map(scan -> scan.with(filters)).toList();
@@ -73,7 +73,7 @@ final class FilterPushdown {
                 : List.of("STREAMPREFIX", prefix);
     }
 
-    private List<Object> nameOr(List<String> otherNames) {
+    private List<Object> names(List<String> otherNames) {
         String name = filter.name();
         if (name == null) {
             return List.of();
