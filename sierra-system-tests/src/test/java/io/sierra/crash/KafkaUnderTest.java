@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.spi.ToolProvider;
@@ -93,16 +94,17 @@ final class KafkaUnderTest implements AutoCloseable {
     }
 
     void createConnector(String addresses) throws InterruptedException {
-        Map<String, String> settings =
-                Map.of(
-                        "connector.class", "io.sierra.kafka.SierraSourceConnector",
-                        "sierra.addresses", addresses,
-                        "topic", TOPIC,
-                        "key.converter", "org.apache.kafka.connect.storage.StringConverter",
-                        "value.converter", "org.apache.kafka.connect.converters.ByteArrayConverter",
-                        "exactly.once.support", exactlyOnce ? "required" : "requested",
-                        // An open transaction in the shared topic would delay a worker's restart.
-                        "offsets.storage.topic", "sierra-offsets");
+        Map<String, String> settings = new HashMap<>();
+        settings.put("connector.class", "io.sierra.kafka.SierraSourceConnector");
+        settings.put("sierra.addresses", addresses);
+        settings.put("topic", TOPIC);
+        settings.put("key.converter", "org.apache.kafka.connect.storage.StringConverter");
+        settings.put("value.converter", "org.apache.kafka.connect.converters.ByteArrayConverter");
+        settings.put("exactly.once.support", exactlyOnce ? "required" : "requested");
+        if (Boolean.getBoolean(ServerProcess.SHORT_RUN)) {
+            // A starting worker waits for open transactions in the shared topic to time out.
+            settings.put("offsets.storage.topic", "sierra-offsets");
+        }
         retry("create the connector", () -> rest.tryCreate(settings));
     }
 
