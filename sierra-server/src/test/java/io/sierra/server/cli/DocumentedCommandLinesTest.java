@@ -34,10 +34,10 @@ import picocli.CommandLine.ParameterException;
 final class DocumentedCommandLinesTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
-    /** A whole command: at the start of a line, or after a prompt, a variable or a wrapper. */
+    /** A whole command: first in a line, or after a prompt, variable, wrapper or cron's fields. */
     private static final Pattern COMMAND =
             Pattern.compile(
-                    "(?m)(?:^ *|\\$ |[|&] |\\* +|-- |-c, \"|ssh \\w+ |exec \\S+"
+                    "(?m)(?:^ *|\\$ |[|&] |\\* +(?:sierradb )?|-- |-c, \"|ssh \\w+ |exec \\S+"
                             + " |ExecStart=|[A-Z_]+=\\S+ )(?:[\\w/]*/)?sierradb (?=([^`\n"
                             + "]*))");
 
