@@ -160,7 +160,8 @@ final class CommandLineFactory {
                                 "75:Under systemd only: the server could not start, but a retry may"
                                         + " succeed.",
                                 "78:The server has too little memory. Under systemd also: a setting"
-                                        + " is invalid."))
+                                        + " is invalid.",
+                                "129:The server was stopped by SIGHUP."))
                 .footerHeading("%nExamples:%n")
                 .footer(
                         "  sierradb",

@@ -1,7 +1,6 @@
 package io.sierra.server.config;
 
 import io.sierra.cluster.partition.CopyLimits;
-import io.sierra.cluster.partition.Terms;
 import io.sierra.storage.SyncPolicy;
 import java.util.List;
 import java.util.Optional;
@@ -38,9 +37,6 @@ final class ClusterSettingsBuilder {
         if (index >= nodes) {
             values.problem(
                     ConfigOptions.NODE_INDEX, "must be less than node.count, which is " + nodes);
-        }
-        if (nodes > Terms.MAX_NODES) {
-            values.problem(ConfigOptions.NODE_COUNT, "must not be more than " + Terms.MAX_NODES);
         }
         int replicationFactor = replicationFactor(nodes);
         if (nodes == 1) {

@@ -17,6 +17,7 @@ import static io.sierra.server.config.OptionTypes.pathOrNone;
 import static io.sierra.server.config.OptionTypes.secret;
 import static io.sierra.server.config.OptionTypes.words;
 
+import io.sierra.cluster.partition.Terms;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.SyncPolicy;
 import java.nio.file.Path;
@@ -170,9 +171,9 @@ final class ConfigOptions {
             option("network.tls_address", offOr(address()), OFF);
 
     static final ConfigOption<Integer> NODE_COUNT =
-            option("node.count", integer(1, MAX_COUNT, ""), "1");
+            option("node.count", integer(1, Terms.MAX_NODES, ""), "1");
     static final ConfigOption<Integer> NODE_INDEX =
-            option("node.index", integer(0, MAX_COUNT - 1, ""), "0");
+            option("node.index", integer(0, Terms.MAX_NODES - 1, ""), "0");
     static final ConfigOption<String> NODE_ZONE = option("node.zone", OptionTypes.zone(), "");
 
     static final ConfigOption<Optional<Integer>> PARTITION_COUNT =

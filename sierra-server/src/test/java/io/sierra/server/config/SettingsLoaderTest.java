@@ -147,7 +147,8 @@ final class SettingsLoaderTest {
                     network.client_address      | a:70000   | an address and a port
                     network.client_address      | ::1:9090  | an address and a port
                     network.default_protocol    | 4         | auto, 2, 3
-                    node.count                  | 0         | a whole number, 1 to 65535
+                    node.count                  | 0         | a whole number, 1 to 1024
+                    node.count                  | 1025      | a whole number, 1 to 1024
                     network.peers               | a         | a list of addresses like 10.0.0.1:7000
                     partition.count             | 65536     | a whole number, 1 to 65535
                     segment.codec               | lz4       | none, zstd
