@@ -151,6 +151,7 @@ nav:
           - operate/search.md
           - operate/migrate.md
       - Problems:
+          - operate/emergency.md
           - operate/troubleshooting.md
           - operate/corruption.md
           - operate/data-loss.md
