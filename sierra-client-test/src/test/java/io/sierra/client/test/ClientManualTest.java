@@ -143,7 +143,10 @@ class ClientManualTest {
                             .redirectErrorStream(true)
                             .start();
             String output = new String(run.getInputStream().readAllBytes(), UTF_8);
-            assertThat(output).isEqualTo("Placed[customer=c-9, total=12.50]\nPaid[payment=p-1]\n");
+            assertThat(output)
+                    .isEqualTo(
+                            "Placed[customer=c-9, total=12.50]\nPaid[payment=p-1]\n"
+                                    + "{order-17=Paid[payment=p-1]}\nreceipt for order-17\n");
         }
     }
 

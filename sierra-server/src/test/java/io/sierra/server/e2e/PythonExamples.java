@@ -15,15 +15,20 @@ final class PythonExamples {
 
     private final Path environment;
 
-    /** Installs redis-py into a virtual environment, as the tutorial does. */
+    /** Installs redis-py into a virtual environment. */
     PythonExamples(Path environment) throws IOException, InterruptedException {
         this.environment = environment;
-        assumeTrue(
-                shell("python3 -c 'import ensurepip'", "").start().waitFor() == 0,
-                "SKIPPED: the Python examples: python3 with venv is not installed");
+        assumeInstalled();
         outputOf(
                 shell("python3 -m venv . && bin/pip install --quiet redis==8.2.1", "")
                         .directory(environment.toFile()));
+    }
+
+    static void assumeInstalled() throws IOException, InterruptedException {
+        Process check = new ProcessBuilder("sh", "-c", "python3 -c 'import ensurepip'").start();
+        assumeTrue(
+                check.waitFor() == 0,
+                "SKIPPED: the Python examples: python3 with venv is not installed");
     }
 
     /** Prepares a shell command whose {@code python3} can import the examples and the client. */

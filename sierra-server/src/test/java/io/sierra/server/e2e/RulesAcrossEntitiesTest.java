@@ -3,12 +3,9 @@ package io.sierra.server.e2e;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.RespClient;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestPorts;
 import java.io.BufferedReader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -16,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the Python examples of docs/develop/rules-across-entities.md and the README. */
+/** Runs the Python examples of docs/develop/rules-across-entities.md. */
 @Timeout(value = 300, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
 class RulesAcrossEntitiesTest {
@@ -35,25 +32,6 @@ class RulesAcrossEntitiesTest {
     void rulesAndSaga_workForTheUserOfTheChecklist() throws Exception {
         try (ServerProcess server = ServerProcess.start(data)) {
             PythonExamples.outputOf(python.shell(RUN + "Rules", ChecklistUsers.createOn(server)));
-        }
-    }
-
-    @Test
-    void decisionInTheReadme_paysOnce() throws Exception {
-        String program =
-                Files.readString(Path.of("..", "README.md"))
-                        .split("```python", 2)[1]
-                        .split("```", 2)[0];
-        try (RealServer server = new RealServer();
-                RespClient client = server.connect()) {
-            client.call("EAPPEND", "order-1", "OrderPlaced");
-            Files.writeString(
-                    data.resolve("pay.py"),
-                    program.replace("9090", Integer.toString(server.address().getPort())));
-            ProcessBuilder twice =
-                    python.shell("python3 pay.py && python3 pay.py", "").directory(data.toFile());
-
-            assertThat(PythonExamples.outputOf(twice)).isEqualTo("paid\nthe order is not open\n");
         }
     }
 

@@ -20,37 +20,48 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 600, threadMode = ThreadMode.SEPARATE_THREAD)
 class TutorialTest {
     private static final Path PAGE = Path.of("..", "docs", "start", "tutorial.md");
-    private static final Path PROGRAM = Path.of("..", "docs", "examples", "bank.py");
+    private static final Path PROGRAM = Path.of("..", "docs", "examples", "shop.py");
+    private static final String CTRL_C = "^C\n";
     private static final Pattern COMMAND_AND_OUTPUT =
             Pattern.compile("(?m)^\\$ (.+)\n((?:[^$].*\n)*)");
 
     @Test
     void codeBlocks_matchTheTutorialSource() throws IOException {
-        assertThat(String.join("\n\n", blocks("python"))).isEqualTo(Files.readString(PROGRAM));
+        assertThat(String.join("\n\n", CodeBlocks.of(PAGE, "python")))
+                .isEqualTo(Files.readString(PROGRAM));
     }
 
     @Test
     @SystemTest
     void tutorialAndWorker_runAsTheUserOfTheChecklist(@TempDir Path directory) throws Exception {
+        RedisCli.assumeInstalled();
         PythonExamples python = new PythonExamples(directory);
         List<MatchResult> steps =
-                COMMAND_AND_OUTPUT.matcher(String.join("", blocks("console"))).results().toList();
+                COMMAND_AND_OUTPUT
+                        .matcher(String.join("", CodeBlocks.of(PAGE, "console")))
+                        .results()
+                        .toList();
         assertThat(steps).hasSizeGreaterThan(8);
-        Files.copy(PROGRAM, directory.resolve("bank.py"));
+        Files.copy(PROGRAM, directory.resolve("shop.py"));
 
         try (ServerProcess server = ServerProcess.start(directory.resolve("data"))) {
             String url = ChecklistUsers.createOn(server);
             for (MatchResult step : steps) {
+                String command =
+                        step.group(1).replace("-p 9090", "--no-raw --no-auth-warning -u " + url);
+                String output = step.group(2);
                 ProcessBuilder shell =
-                        python.shell(step.group(1), url).directory(directory.toFile());
-                assertThat(PythonExamples.outputOf(shell))
-                        .as(step.group(1))
-                        .isEqualTo(step.group(2));
+                        python.shell("exec " + command, url).directory(directory.toFile());
+                if (output.endsWith(CTRL_C)) {
+                    assertPrintsAndStops(shell, output.replace(CTRL_C, ""));
+                } else {
+                    assertThat(PythonExamples.outputOf(shell)).as(command).isEqualTo(output);
+                }
             }
             Process worker = python.shell("exec python3 -m feed_worker worker-1", url).start();
             try (RespClient shop = server.connect()) {
                 assertThat(worker.inputReader(UTF_8).readLine())
-                        .isEqualTo("account-alice 0 Deposited");
+                        .isEqualTo("order-{17} 0 OrderPlaced");
                 for (String command :
                         List.of(
                                 "AUTH shop shop-secret",
@@ -58,7 +69,7 @@ class TutorialTest {
                                 "ESUBS GROUPS",
                                 "XGROUP CREATE invoices billing 0 MKSTREAM",
                                 "AUTH admin admin-secret",
-                                "EERASE order-17 - +")) {
+                                "EERASE order-{17} - +")) {
                     assertThat(shop.call(command.split(" "))).as(command).doesNotStartWith("-");
                 }
                 worker.toHandle().destroy();
@@ -70,7 +81,7 @@ class TutorialTest {
     }
 
     @Test
-    void examples_retryTheErrorsThatTheReferenceNames() throws IOException {
+    void client_retriesTheErrorsThatTheReferenceNames() throws IOException {
         List<String> codes =
                 Pattern.compile("(?m)^\\| \\[`(\\w+)`.*\\| Yes, [^|]*\\|$")
                         .matcher(Files.readString(Path.of("../docs/reference/errors.md")))
@@ -79,16 +90,22 @@ class TutorialTest {
                         .toList();
 
         assertThat(codes).isNotEmpty();
-        assertThat(Files.readString(PROGRAM)).contains(codes);
         assertThat(Files.readString(PythonExamples.CLIENT.resolve("sierradb/_errors.py")))
                 .contains(codes);
     }
 
-    private static List<String> blocks(String language) throws IOException {
-        return Pattern.compile("(?s)```" + language + "\n(.*?)```")
-                .matcher(Files.readString(PAGE))
-                .results()
-                .map(block -> block.group(1))
-                .toList();
+    /** Stops a worker with SIGTERM, because a background build may ignore the signal of Ctrl-C. */
+    private static void assertPrintsAndStops(ProcessBuilder command, String output)
+            throws Exception {
+        Process worker = command.start();
+        try {
+            for (String line : output.lines().toList()) {
+                assertThat(worker.inputReader(UTF_8).readLine()).isEqualTo(line);
+            }
+            worker.toHandle().destroy();
+            assertThat(worker.waitFor()).isZero();
+        } finally {
+            worker.destroyForcibly();
+        }
     }
 }

@@ -1,0 +1,83 @@
+// Pays an order, builds a read model and sends receipts.
+package main
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"os"
+	"os/signal"
+
+	sierradb "example.invalid/owner/sierradb.git/clients/go"
+)
+
+const order = "order-17"
+
+func place(tx *sierradb.Tx) (string, error) {
+	events, err := tx.Read(order)
+	if err != nil {
+		return "", err
+	}
+	if len(events) > 0 {
+		return "the order exists", nil
+	}
+	tx.Append(order, sierradb.NewEvent{Name: "OrderPlaced", Data: map[string]int{"total": 12}})
+	return "placed", nil
+}
+
+func pay(tx *sierradb.Tx) (string, error) {
+	events, err := tx.Read(order)
+	if err != nil {
+		return "", err
+	}
+	if len(events) != 1 || events[0].Name != "OrderPlaced" {
+		return "the order is not open", nil
+	}
+	tx.Append(order, sierradb.NewEvent{Name: "OrderPaid"})
+	return "paid", nil
+}
+
+func sendReceipt(_ context.Context, event sierradb.Event) error {
+	_, err := fmt.Println("receipt for", event.Stream)
+	return err
+}
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	defer stop()
+	store, err := sierradb.Connect("redis://127.0.0.1:9090")
+	check(err)
+	defer store.Close()
+
+	// Decide: however many processes try, the order is paid once.
+	_, err = sierradb.Decide(ctx, store, place)
+	check(err)
+	for range 2 {
+		result, err := sierradb.Decide(ctx, store, pay)
+		check(err)
+		fmt.Println(result)
+	}
+
+	// Follow: build a read model from the events of all orders.
+	statuses := map[string]string{}
+	for page, err := range store.Follow(ctx, "", sierradb.Filter{Prefixes: []string{"order-"}}) {
+		check(err)
+		for _, event := range page.Events {
+			statuses[event.Stream] = event.Name
+		}
+		if page.CaughtUp {
+			break
+		}
+	}
+	fmt.Println(statuses)
+
+	// Work: handle each payment at least once, until you press Ctrl-C.
+	payments := sierradb.Filter{Names: []string{"OrderPaid"}}
+	check(store.WorkWith(ctx, "receipts", sierradb.WorkOptions{Filter: payments}, sendReceipt))
+}
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}

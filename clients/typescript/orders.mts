@@ -1,0 +1,36 @@
+import { type Event, Store, type Transaction } from "sierradb";
+
+async function place(tx: Transaction, order: string): Promise<void> {
+  const events = await tx.read(order);
+  if (events.length === 0) tx.append(order, { name: "OrderPlaced", data: { total: 12 } });
+}
+
+async function pay(tx: Transaction, order: string): Promise<string> {
+  const events = await tx.read(order);
+  if (events.at(-1)?.name !== "OrderPlaced") return "the order is not open";
+  tx.append(order, { name: "OrderPaid" });
+  return "paid";
+}
+
+function sendReceipt(event: Event): void {
+  console.log("receipt for", event.stream);
+}
+
+const store = await Store.connect("redis://127.0.0.1:9090");
+process.on("SIGINT", () => store.close());
+
+// Decide: however many processes try, the order is paid once.
+await store.decide((tx) => place(tx, "order-17"));
+console.log(await store.decide((tx) => pay(tx, "order-17")));
+console.log(await store.decide((tx) => pay(tx, "order-17")));
+
+// Follow: build a read model from the events of all orders.
+const statuses: Record<string, string> = {};
+for await (const page of store.follow("", { prefixes: ["order-"] })) {
+  for (const event of page.events) statuses[event.stream] = event.name;
+  if (page.caughtUp) break;
+}
+console.log(JSON.stringify(statuses));
+
+// Work: handle each payment at least once, until you press Ctrl-C.
+await store.work("receipts", sendReceipt, { names: ["OrderPaid"] });
