@@ -510,7 +510,7 @@ final class SegmentCompactor implements AutoCloseable {
                         .filter(e ->
                                 streamId == null
                                         || e.isAbout(streamId)
-                                        || e.streamId().equals(snapshots))
+                                        || (snapshots != null && e.streamId().equals(snapshots)))
                         .toList();
         if (streamId == null && problem() == null && waiting.blockReasonOf(left) == null) {
             Set<StreamId> streams =
