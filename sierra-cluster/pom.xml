@@ -53,6 +53,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
+          <legacyMode>true</legacyMode> <!-- uses the class path, where all JDK modules are visible -->
           <sourceFileIncludes>
             <include>io/sierra/cluster/LocalNode.java</include>
             <include>io/sierra/cluster/NodeOptions.java</include>

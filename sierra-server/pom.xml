@@ -175,6 +175,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
+          <legacyMode>true</legacyMode> <!-- uses the class path, where all JDK modules are visible -->
           <sourceFileIncludes>
             <include>io/sierra/server/SierraServer.java</include>
             <include>io/sierra/server/connection/FrontEndOptions.java</include>

@@ -58,6 +58,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
+          <legacyMode>true</legacyMode> <!-- uses the class path, where all JDK modules are visible -->
           <sourceFileIncludes>
             <include>io/sierra/storage/EventStore.java</include>
             <include>io/sierra/storage/StoreOptions.java</include>
