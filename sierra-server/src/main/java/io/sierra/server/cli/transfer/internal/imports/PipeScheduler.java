@@ -132,8 +132,9 @@ final class PipeScheduler implements AutoCloseable {
     }
 
     private void readRemainder(EventFile file, WaitingLines lines) throws IOException {
-        ReadResult result;
-        while (!((result = file.next()) instanceof ReadResult.End)) {
+        for (ReadResult result = file.next();
+                !(result instanceof ReadResult.End);
+                result = file.next()) {
             if (result instanceof ReadResult.Line line) {
                 try {
                     ImportBatch.Item item = selector.itemOf(line.text(), file);
