@@ -53,7 +53,17 @@ final class ServerProcess implements AutoCloseable {
 
     /** Starts a server. At full test scale it uses the optimizing JIT, which can expose races. */
     static ServerProcess startOptimized(Path directory) throws IOException {
-        List<String> options = TestScale.choose(List.of(), List.of("-XX:TieredStopAtLevel=4"));
+        return startWithOptions(
+                directory, TestScale.choose(List.of(), List.of("-XX:TieredStopAtLevel=4")));
+    }
+
+    /** Starts a server whose password checks stay within a client's timeout on a busy machine. */
+    static ServerProcess startWithQuickLogins(Path directory) throws IOException {
+        return startWithOptions(directory, List.of("-Dsierra.passwordIterations=1000"));
+    }
+
+    private static ServerProcess startWithOptions(Path directory, List<String> options)
+            throws IOException {
         ServerProcess server =
                 launch(
                         options,

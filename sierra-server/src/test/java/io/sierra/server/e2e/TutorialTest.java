@@ -44,7 +44,7 @@ class TutorialTest {
         assertThat(steps).hasSizeGreaterThan(8);
         Files.copy(PROGRAM, directory.resolve("shop.py"));
 
-        try (ServerProcess server = ServerProcess.start(directory.resolve("data"))) {
+        try (ServerProcess server = ServerProcess.startWithQuickLogins(directory.resolve("data"))) {
             String url = ChecklistUsers.createOn(server);
             for (MatchResult step : steps) {
                 String command =
