@@ -68,7 +68,7 @@ final class SierraSourceConnectorTest {
                         SierraClient.builder()
                                 .nodes("127.0.0.1:" + server.address().getPort())
                                 .connect()) {
-            var unused =
+            var _ =
                     admin.command(
                                     "ACL",
                                     "SETUSER",

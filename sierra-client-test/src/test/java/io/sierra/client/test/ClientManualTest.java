@@ -145,8 +145,12 @@ class ClientManualTest {
             String output = new String(run.getInputStream().readAllBytes(), UTF_8);
             assertThat(output)
                     .isEqualTo(
-                            "Placed[customer=c-9, total=12.50]\nPaid[payment=p-1]\n"
-                                    + "{order-17=Paid[payment=p-1]}\nreceipt for order-17\n");
+                            """
+                            Placed[customer=c-9, total=12.50]
+                            Paid[payment=p-1]
+                            {order-17=Paid[payment=p-1]}
+                            receipt for order-17
+                            """);
         }
     }
 

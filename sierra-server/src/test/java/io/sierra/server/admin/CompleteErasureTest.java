@@ -45,6 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
  * searches the store and its restores. One stream is kept, which proves that the search works.
  */
 @SystemTest
+@SuppressWarnings("NullAway.Init") // set by start()
 final class CompleteErasureTest {
     private static final StoreOptions STORE =
             StoreOptions.defaults()
