@@ -31,7 +31,7 @@ final class WaitingLines implements AutoCloseable {
         }
     }
 
-    /** Makes a pass over all lines, with the tombstones applied. */
+    /** Reads all lines, with the tombstones applied. */
     void forEachBatch(ImportLineSelector.BatchHandler handler) throws IOException {
         forEachBatch(Long.MAX_VALUE, () -> {}, handler);
     }

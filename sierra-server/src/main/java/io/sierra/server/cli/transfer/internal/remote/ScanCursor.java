@@ -155,7 +155,7 @@ public final class ScanCursor {
         return isBeforeDeadline ? endAtFirstDeadline(page) : page;
     }
 
-    /** Cuts a page before its first deadline record, where the scan resumes with fewer filters. */
+    /** Ends a page before its first deadline record, where the scan resumes with fewer filters. */
     private List<RespValue.Dictionary> endAtFirstDeadline(List<RespValue.Dictionary> page)
             throws IOException {
         for (int i = 0; i < page.size(); i++) {
