@@ -170,6 +170,13 @@ def measure_outage(work: Path, cleanup: ExitStack, options: argparse.Namespace) 
                 measure(cluster, group_outage.PAGE_EVENTS, options.rounds + 1)
 
 
+def measure_kafka(work: Path, _: ExitStack, options: argparse.Namespace) -> None:
+    settings = {"BENCH_DIR": work, "SIERRADB": options.launcher, "SIERRA_PORT": options.port, "ROUNDS": options.rounds}
+    environment = [f"{name}={value}" for name, value in settings.items()]
+    print("\nPublishing to Kafka")
+    print(run("env", *environment, ROOT / "bench/kafka.sh", timeout=None), flush=True)
+
+
 PEER_SECTIONS = {
     "appends": measure_appends,
     "loads": measure_loads,
@@ -179,9 +186,10 @@ PEER_SECTIONS = {
 }
 BASELINE_SECTIONS = {"flood": measure_flood, "million": measure_million}
 SECTIONS = PEER_SECTIONS | BASELINE_SECTIONS | large_stores.SECTIONS | compressed_stores.SECTIONS | rebuilds.SECTIONS
-SECTIONS |= transfers.SECTIONS | recovery.SECTIONS | decisions.SECTIONS | {"outage": measure_outage}
+SECTIONS |= transfers.SECTIONS | recovery.SECTIONS | decisions.SECTIONS
+SECTIONS |= {"outage": measure_outage, "kafka": measure_kafka}
 PAGE_SECTIONS = ["sustained", "large-loads", "large-ids", "large-commands", *compressed_stores.SECTIONS, *PEER_SECTIONS]
-PAGE_SECTIONS += [*rebuilds.SECTIONS, *transfers.SECTIONS, *recovery.SECTIONS, *decisions.SECTIONS, "outage"]
+PAGE_SECTIONS += [*rebuilds.SECTIONS, *transfers.SECTIONS, *recovery.SECTIONS, *decisions.SECTIONS, "outage", "kafka"]
 
 
 def prepare(peers: Path, sections: Sequence[str]) -> None:
@@ -245,6 +253,7 @@ def main() -> None:
     with ExitStack() as whole_run:
         options.data = (options.data or temporary_directory(options.dir, whole_run)).resolve()
         for section in sections:
+            print(f"section {section}, after {(time.monotonic() - started) / 60:.0f} minutes", file=sys.stderr)
             with ExitStack() as cleanup:
                 SECTIONS[section](temporary_directory(options.dir, cleanup), cleanup, options)
     print(f"\n{(time.monotonic() - started) / 60:.0f} minutes")
