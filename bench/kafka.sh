@@ -28,7 +28,7 @@ kill_kafka() {
 require redis-benchmark redis-cli unzip
 find_jdk javac
 make_work_directory
-"$kafka/run" install
+"$kafka/run" install >&2
 [ -n "${PLUGIN:-}" ] || "$root/mvnw" -q -f "$root/pom.xml" -Dquick -pl sierra-kafka-connect package >&2
 unzip -q "${PLUGIN:-$root/sierra-kafka-connect/target/unchecked/*.zip}" -d "$work/plugins"
 
