@@ -3,7 +3,6 @@ package io.sierra.server.e2e;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.testing.RealServer;
 import io.sierra.testing.SystemTest;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -37,7 +36,7 @@ class FirstProgramTest {
                 .isEqualTo(Files.readString(ROOT.resolve(program)));
     }
 
-    /** Types the commands of the second terminal. Only the server's port differs. */
+    /** Types the commands of both terminals. Only the server's port and directory differ. */
     @Test
     @SystemTest
     void stepsOfTheReadme_workInANewVirtualEnvironment(@TempDir Path clone) throws Exception {
@@ -48,7 +47,7 @@ class FirstProgramTest {
         String script = String.join("", steps.subList(1, steps.size()));
         String expected = CodeBlocks.of(README, "text").getFirst();
 
-        try (RealServer server = new RealServer()) {
+        try (ServerProcess server = ServerProcess.startWithScript(clone.resolve("data"))) {
             String port = Integer.toString(server.address().getPort());
             Files.createSymbolicLink(clone.resolve("clients"), ROOT.resolve("clients"));
             Files.createDirectories(clone.resolve("docs/examples"));

@@ -96,6 +96,19 @@ final class ServerProcess implements AutoCloseable {
         return server;
     }
 
+    /** Starts the clone's {@code bin/sierradb} without arguments, with a free port. */
+    static ServerProcess startWithScript(Path directory) throws IOException {
+        ServerProcess server =
+                spawn(
+                        List.of("../bin/sierradb"),
+                        Map.of(
+                                "SIERRA_DIR", directory.toString(),
+                                "SIERRA_NETWORK_CLIENT_ADDRESS", "127.0.0.1:0",
+                                "XDG_CONFIG_HOME", directory.toString()));
+        server.awaitReady();
+        return server;
+    }
+
     /** Launches {@code sierradb} with the given arguments, without waiting for it to be ready. */
     static ServerProcess launch(String... arguments) throws IOException {
         return launch(List.of(), "1MB", arguments);
@@ -137,6 +150,11 @@ final class ServerProcess implements AutoCloseable {
         command.addAll(jvmOptions);
         command.addAll(List.of("-ea", "-cp", classPath(), "io.sierra.server.cli.Main"));
         command.addAll(List.of(arguments));
+        return spawn(command, environment);
+    }
+
+    private static ServerProcess spawn(List<String> command, Map<String, String> environment)
+            throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment()
                 .keySet()
