@@ -85,7 +85,7 @@ final class MetricsPageTest {
                             "Subscriptions and consumer groups",
                             "subscriptions|polls_|poller_|pushed_|group_",
                             """
-                            The `member` label is the name that the client set with `CLIENT SETNAME`, or else the client's address.
+                            The `member` label is the consumer name of an `EFEED` member. For a subscriber, the label is the name from `CLIENT SETNAME`, or else the client's address.
                             Parked and delayed streams share one [limit](limits.md#consumer-groups).
                             The poller metrics cover up to 1,000 [named `EFEED` consumers](../develop/feed.md#monitoring) that poll this node.
                             """),

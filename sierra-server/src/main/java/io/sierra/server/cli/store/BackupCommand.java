@@ -58,7 +58,7 @@ import picocli.CommandLine.Parameters;
             "  sierradb backup s3://bucket/shop --address db:9090 --follow --keep-days 14",
             "  sierradb backup /mnt/backup --dir /var/lib/sierradb",
             "  sierradb backup /mnt/backup --keep 14 --bytes-per-second 50MB",
-            "  sierradb backup /mnt/backup --address 10.0.0.1:9090",
+            "  sierradb backup /mnt/cluster-backup --address 10.0.0.1:9090",
             "  sierradb backup --list /mnt/backup",
             "  sierradb backup --verify /mnt/backup"
         })
