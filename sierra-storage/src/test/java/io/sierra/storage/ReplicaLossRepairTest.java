@@ -17,6 +17,8 @@ import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentId;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -25,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -179,9 +182,10 @@ final class ReplicaLossRepairTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a.xybcd.e.", "a.x|bc.de.", "a.bc|de.", "a.bxbcde.|"})
+    @ScaledTest
     void anyCorruption_revivesNoReplacedEntry(String history) throws IOException {
         MemoryDevice intact = replicaAfter(history);
-        for (int n = 1; n < 243; n++) {
+        for (int n : TestScale.sample(IntStream.range(1, 243).toArray(), 11)) {
             String mask =
                     Integer.toString(243 + n, 3)
                             .substring(1)

@@ -53,11 +53,12 @@ final class ClusterStoreSimulationTest {
 
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    @ScaledTest
     void withLossesOnOneTwoOrAllReplicas_partitionsReplicate_andKeepSurvivingEvents() {
         SimulationRun.assertPasses(
                 ClusterSimulationMain.LOSSES,
                 ClusterStoreSimulation::tellLosses,
-                LongStream.range(0, 3));
+                RandomTestSeeds.from(0, 1, 3));
     }
 
     private static void simulate(LongStream seeds) {

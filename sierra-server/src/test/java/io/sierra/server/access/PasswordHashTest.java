@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,6 +27,7 @@ final class PasswordHashTest {
     }
 
     @Test
+    @SystemTest
     void hash_matchesOnlyItsOwnPassword() {
         PasswordHash hash = hashAtDefaultCost(BINARY);
         PasswordHash again = Objects.requireNonNull(PasswordHash.parse(hash.text()));

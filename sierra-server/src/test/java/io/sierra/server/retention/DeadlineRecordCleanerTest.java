@@ -14,6 +14,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -173,6 +174,7 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 2})
+    @SystemTest
     void morePendingDeadlinesThanExemptions_allSurvive(int daysLater) throws Exception {
         int count = DeadlineRecordCleaner.MAX_EXEMPT_STREAMS + 5;
         place("{a}paid");

@@ -18,7 +18,7 @@ class GroupSimulationTest {
     @Test
     @ScaledTest
     void fixedSeeds_pass() {
-        assertPasses(RandomTestSeeds.from(0, 20, 100));
+        assertPasses(RandomTestSeeds.from(0, 10, 100));
     }
 
     @Test

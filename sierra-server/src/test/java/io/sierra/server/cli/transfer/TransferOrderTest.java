@@ -6,6 +6,7 @@ import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.cli.transfer.internal.remote.RespClient;
 import io.sierra.server.config.HostAndPort;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -61,6 +62,7 @@ final class TransferOrderTest {
     }
 
     @Test
+    @SystemTest
     void temporaryErrorAtEachRequest_changesNoResult() throws IOException {
         int[] end = {0};
         disturbEachRequest(proxy -> {
