@@ -13,6 +13,7 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.repair.RepairPlanner;
 import io.sierra.storage.repair.RepairRun;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -64,6 +65,7 @@ final class InterruptedRepairTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @SystemTest
     void partition_staysOfflineUntilTheRepairCompletes(boolean fromBackup) throws IOException {
         byte[] damaged = disk.bytesOf(0);
         RepairPlan plan =

@@ -24,7 +24,7 @@ import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -251,7 +251,7 @@ final class RepairTest {
     @EnumSource(
             value = CorruptionKind.class,
             names = {"TWO_PLACES", "MISSING", "OPEN_BODY"})
-    @ScaledTest
+    @SystemTest
     void repairKilledAtAnyStep_isCompletedByTheNextRepair(CorruptionKind corruption)
             throws IOException {
         backUp();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -72,6 +73,7 @@ final class SimulationTest {
 
     /** In this seed, a read and its retry both fail during recovery. */
     @Test
+    @SystemTest
     void recovery_afterTransientReadErrors_bringsPartitionsBackOnline() throws IOException {
         new StoreSimulation(1885726209152657308L, SimulationTrace.to(_ -> {})).withExpiry().run();
     }

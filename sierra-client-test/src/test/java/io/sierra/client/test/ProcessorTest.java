@@ -20,6 +20,7 @@ import io.sierra.client.test.runtime.SimulatedClock;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Path;
@@ -170,6 +171,7 @@ class ProcessorTest {
     }
 
     @Test
+    @SystemTest
     void shareBy_dividesPartitions_andRebalancesWhenInstanceStops() throws SQLException {
         Set<Integer> first = ConcurrentHashMap.newKeySet();
         Set<Integer> second = ConcurrentHashMap.newKeySet();

@@ -9,6 +9,7 @@ import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.LongRunningTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 final class ClusterStoreSimulationTest {
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
-    @ScaledTest
+    @SystemTest
     void underRandomFaults_acknowledgedEventsAreStoredOnce_andClusterRecovers() {
         simulate(RandomTestSeeds.from(0, 1, 6));
     }
@@ -35,6 +36,7 @@ final class ClusterStoreSimulationTest {
 
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    @SystemTest
     void withZonesResizesAndRemovals_everyNodeSeesAllEvents() {
         simulate(
                 RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_ZONES / 2, 1)

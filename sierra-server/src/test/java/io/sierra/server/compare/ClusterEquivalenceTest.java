@@ -9,9 +9,8 @@ import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.storage.StoreOptions;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,8 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * partition has replicas on only two of the three nodes.
  */
 @Timeout(value = 600, threadMode = ThreadMode.SEPARATE_THREAD)
-@ScaledTest
-@IntegrationTest
+@SystemTest
 class ClusterEquivalenceTest {
     private static final int NODES = 3;
     private static final Partitioning PARTITIONING = new Partitioning(8, 2);

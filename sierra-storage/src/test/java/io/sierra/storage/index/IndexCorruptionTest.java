@@ -8,6 +8,7 @@ import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -252,6 +253,7 @@ class IndexCorruptionTest {
     /** Blocks are verified on first use, so only a lookup detects the corruption. */
     @ParameterizedTest
     @EnumSource(names = {"EVENT", "PARTITION", "STREAM"})
+    @SystemTest
     void corruptBlock_isDetectedByFirstLookupThatReadsIt(IndexKind kind) throws IOException {
         IndexModel model = new IndexModel(new Random(3), 4_000);
         FaultyDevice device = new FaultyDevice(new MemoryDevice());
@@ -271,6 +273,7 @@ class IndexCorruptionTest {
 
     @ParameterizedTest
     @EnumSource(names = {"EVENT", "STREAM"})
+    @SystemTest
     void corruptMergedIndex_isReplacedBySegmentIndexesAndMergedAgain(IndexKind kind)
             throws IOException {
         IndexModel model = new IndexModel(new Random(3), 10_000);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.storage.index.EventSink.Event;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -19,6 +20,7 @@ class IndexLookupCostTest {
     private static final long HOT_STREAM = 0x5DEE_CE66_D123_4567L;
 
     @Test
+    @SystemTest
     void lookups_probeFewFiltersAndRarelySearchTables() throws IOException {
         MemoryDevice device = new MemoryDevice();
         ManualExecutor sealing = new ManualExecutor();

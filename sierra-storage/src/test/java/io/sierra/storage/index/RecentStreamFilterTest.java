@@ -6,7 +6,7 @@ import io.sierra.storage.index.EventSink.Event;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -84,7 +84,7 @@ class RecentStreamFilterTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    @ScaledTest
+    @SystemTest
     void existingStream_isFoundAcrossRestartsMergesAndRebuilds(long seed) throws IOException {
         Random random = new Random(seed);
         int fanOut = 2 + random.nextInt(15);

@@ -25,6 +25,7 @@ import io.sierra.storage.read.internal.EventViews;
 import io.sierra.storage.selection.internal.IndexQuery;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -64,6 +65,7 @@ final class IndexedFeedTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @SystemTest
     void indexedReads_equalScans(long seed) throws IOException {
         random = new SplittableRandom(seed);
         try (SteppedStore fixture = new SteppedStore(PARTITIONS, 100)) {
