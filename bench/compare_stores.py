@@ -185,9 +185,18 @@ PEER_SECTIONS = {
     "cluster": measure_cluster,
 }
 BASELINE_SECTIONS = {"flood": measure_flood, "million": measure_million}
-SECTIONS = PEER_SECTIONS | BASELINE_SECTIONS | large_stores.SECTIONS | compressed_stores.SECTIONS | rebuilds.SECTIONS
-SECTIONS |= transfers.SECTIONS | recovery.SECTIONS | decisions.SECTIONS
-SECTIONS |= {"outage": measure_outage, "kafka": measure_kafka}
+SECTIONS: dict[str, Callable[[Path, ExitStack, argparse.Namespace], None]] = {
+    **PEER_SECTIONS,
+    **BASELINE_SECTIONS,
+    **large_stores.SECTIONS,
+    **compressed_stores.SECTIONS,
+    **rebuilds.SECTIONS,
+    **transfers.SECTIONS,
+    **recovery.SECTIONS,
+    **decisions.SECTIONS,
+    "outage": measure_outage,
+    "kafka": measure_kafka,
+}
 PAGE_SECTIONS = ["sustained", "large-loads", "large-ids", "large-commands", *compressed_stores.SECTIONS, *PEER_SECTIONS]
 PAGE_SECTIONS += [*rebuilds.SECTIONS, *transfers.SECTIONS, *recovery.SECTIONS, *decisions.SECTIONS, "outage", "kafka"]
 
