@@ -27,6 +27,7 @@ import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.WritePace;
 import io.sierra.storage.internal.BulkWriteGate;
 import io.sierra.storage.internal.CompressionStatus;
+import io.sierra.storage.internal.HealingStatus;
 import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.internal.ReadCacheBudget;
 import io.sierra.storage.internal.SnapshotStreamNaming;
@@ -990,6 +991,24 @@ public final class EventStore implements AutoCloseable {
         DamageNotes notes = bucket.notes();
         notes.add(partitionId, damage);
         notes.save();
+    }
+
+    /** Returns the corruption that remains, and what resolves it. Never blocks. */
+    @Internal
+    public HealingStatus healingStatus() {
+        List<HealingStatus.Problem> problems = new ArrayList<>();
+        for (int id = 0; anyDamage && id < partitioning.partitionCount(); id++) {
+            String damage = bucketOf(id).damageOf(id);
+            if (damage != null) {
+                problems.add(
+                        new HealingStatus.Problem(
+                                partitioning.bucketOf(id),
+                                List.of(id),
+                                HealingStatus.Remedy.REPLACE_NODE,
+                                damage));
+            }
+        }
+        return new HealingStatus(0, problems);
     }
 
     /** Returns statistics of the memory-mapped files. */

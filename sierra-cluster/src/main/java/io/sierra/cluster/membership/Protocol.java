@@ -25,6 +25,7 @@ import java.util.Set;
  *       9 rejected events, filter rollbacks and several prefixes in the state of consumer groups
  *      10 the state of a consumer group as a snapshot and changes; replication of accepted losses
  *      11 released events in consumer groups; a stream's erasure progress includes its snapshots
+ *      12 log entries for healing a corrupt replica; reports of corrupt replicas
  * </pre>
  *
  * <p>A message or replicated record newer than version 1 must wait until {@link
@@ -110,8 +111,11 @@ public record Protocol(int newest, int oldest) {
     /** First version in which the erasure progress of a stream includes its snapshots. */
     @Internal public static final int WITH_SNAPSHOT_PROGRESS = 11;
 
+    /** First version in which nodes report corrupt replicas, and supply entries to heal them. */
+    @Internal public static final int WITH_HEALING = 12;
+
     /** The range that this release supports. */
-    public static final Protocol OWN = new Protocol(11, 1);
+    public static final Protocol OWN = new Protocol(12, 1);
 
     /** Assumed for nodes that report no range, which predate version 2. */
     static final Protocol FIRST = new Protocol(1, 1);
