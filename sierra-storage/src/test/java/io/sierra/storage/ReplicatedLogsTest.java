@@ -25,6 +25,8 @@ import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a follower's store that receives the log entries of a leader's store. */
 final class ReplicatedLogsTest {
@@ -426,6 +428,53 @@ final class ReplicatedLogsTest {
         assertThat(follower.logs().read(PARTITION, 1, 0))
                 .extracting(EncodedEntry::term)
                 .containsExactly(LATER_TERM);
+    }
+
+    /** Writes an entry, an entry of the other partition, and the first entry's replacement. */
+    private void replaceAnEntry(boolean sealsSegment) throws IOException {
+        follower.append("wrong");
+        follower.append(/* partitionId= */ 0, "other");
+        follower.confirmAll(/* partitionId= */ 0);
+        leader.logs().add(PARTITION, FrameKind.TERM_START, LATER_TERM, new byte[0]);
+        leader.confirmAll();
+        assertThat(follower.logs().append(leader.logs().read(PARTITION, 1, 0).getFirst())).isTrue();
+        follower.confirmAll();
+        if (sealsSegment) {
+            follower.bucket().endSegmentSoon(0);
+            follower.bucket().runMaintenance();
+        }
+    }
+
+    /** Reads the replaced index while the header of the nth frame is corrupt. */
+    private List<EncodedEntry> readWithCorruptFrame(int nth) throws IOException {
+        FrameScanner frames = new FrameScanner(follower.disk);
+        long offset = frames.of(frames.segments(0).getFirst()).get(nth).start() + 20;
+        follower.disk.flipBits(TestStore.dataFile(0), offset, 1);
+        try {
+            return follower.logs().read(PARTITION, 1, 0);
+        } finally {
+            follower.disk.flipBits(TestStore.dataFile(0), offset, 1);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void read_replacementAfterACorruptFrame_returnsTheReplacement(boolean sealsSegment)
+            throws IOException {
+        replaceAnEntry(sealsSegment);
+
+        assertThat(readWithCorruptFrame(2))
+                .extracting(EncodedEntry::term)
+                .containsExactly(LATER_TERM);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void read_corruptReplacement_neverReturnsTheReplacedEntry(boolean sealsSegment)
+            throws IOException {
+        replaceAnEntry(sealsSegment);
+
+        assertThat(readWithCorruptFrame(3)).extracting(EncodedEntry::term).isEmpty();
     }
 
     @Test

@@ -93,6 +93,11 @@ final class ArchiveFrameFetcher implements ArchivedFrames {
         return archive.has(segmentNumber);
     }
 
+    /** See {@link BucketReader#reportUnreadable}. Any thread. */
+    void reportUnreadable(long location) {
+        reader.reportUnreadable(location);
+    }
+
     /** Returns the highest archived segment number plus one, or 0 if none is archived. */
     int end() {
         return archive.end();

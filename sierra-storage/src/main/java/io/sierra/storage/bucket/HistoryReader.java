@@ -48,7 +48,7 @@ public final class HistoryReader {
         this.logs = logs;
         this.writer = writer;
         this.archive = archive;
-        this.stored = new LogEntryReader(bucketId, files, archive, thread);
+        this.stored = new LogEntryReader(bucketId, files, logs, archive, thread);
         this.localLoader =
                 new EntryBatchLoader(archive::cursor, thread, thread::signalResult, this::jobBytes);
         this.coldLoader =

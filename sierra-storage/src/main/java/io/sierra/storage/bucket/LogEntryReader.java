@@ -1,7 +1,10 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.io.internal.FrameLayout;
+import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.EncodedEntry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -9,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +44,7 @@ final class LogEntryReader implements AutoCloseable {
     private final HistoryThread thread;
     private final long stepBytes;
     private final SegmentLocator locator;
+    private final IntFunction<PartitionLog> logs;
 
     /** Cached segments by number, least recently used first. */
     private final Map<Integer, SegmentEntryIndex> segments =
@@ -61,14 +66,22 @@ final class LogEntryReader implements AutoCloseable {
             int partitionId, long logIndex, CompletableFuture<SegmentEntryIndex> result) {}
 
     LogEntryReader(
-            int bucketId, BucketFiles files, ArchiveFrameFetcher archive, HistoryThread thread) {
+            int bucketId,
+            BucketFiles files,
+            IntFunction<PartitionLog> logs,
+            ArchiveFrameFetcher archive,
+            HistoryThread thread) {
+        this.logs = logs;
         this.bucketId = bucketId;
         this.files = files;
         this.archive = archive;
         this.thread = thread;
-        this.locator = new SegmentLocator(bucketId, files);
+        this.locator = new SegmentLocator(bucketId, files, archive::reportUnreadable);
         this.stepBytes =
-                Math.min(MAX_STEP_BYTES, files.segmentSizeBytes() / SegmentEntryIndex.MIN_STEPS);
+                FrameLayout.align(
+                        Math.min(
+                                MAX_STEP_BYTES,
+                                files.segmentSizeBytes() / SegmentEntryIndex.MIN_STEPS));
     }
 
     /** Returns true if {@link #read} needs no long scan. Otherwise starts a scan if none runs. */
@@ -145,8 +158,7 @@ final class LogEntryReader implements AutoCloseable {
     private SegmentEntryIndex readArchived(int partitionId, long logIndex, int end)
             throws IOException {
         int number = locator.find(partitionId, logIndex, 0, end - 1);
-        SegmentEntryIndex segment =
-                new SegmentEntryIndex(files, bucketId, number, /* isSealed= */ true);
+        SegmentEntryIndex segment = open(number, /* isSealed= */ true);
         try {
             segment.readUpTo(Long.MAX_VALUE);
             return segment;
@@ -228,6 +240,12 @@ final class LogEntryReader implements AutoCloseable {
     private void readUpTo(SegmentEntryIndex segment, long end) throws IOException {
         segments.put(segment.number(), segment); // marks it as most recently used
         segment.readUpTo(end);
+        if (segment.corruptOffset() >= 0) {
+            archive.reportUnreadable(FrameLocation.pack(segment.number(), segment.corruptOffset()));
+            if (!segment.isSealed()) {
+                segment.compareWith(logs);
+            }
+        }
         evictOldest();
     }
 
@@ -281,7 +299,13 @@ final class LogEntryReader implements AutoCloseable {
         long bytes = 0;
         long index = logIndex;
         while (segment.has(partitionId, index)) {
-            EncodedEntry entry = segment.entry(partitionId, index);
+            EncodedEntry entry;
+            try {
+                entry = segment.entry(partitionId, index);
+            } catch (CorruptSegmentException e) {
+                archive.reportUnreadable(FrameLocation.pack(segment.number(), 0));
+                throw e;
+            }
             bytes += entry.lengthBytes();
             if (!entries.isEmpty() && bytes > maxBytes) {
                 break;
@@ -330,11 +354,18 @@ final class LogEntryReader implements AutoCloseable {
             return known;
         }
 
-        SegmentEntryIndex opened =
-                new SegmentEntryIndex(
-                        files, bucketId, number, /* isSealed= */ number < lastSegment);
+        SegmentEntryIndex opened = open(number, /* isSealed= */ number < lastSegment);
         add(opened);
         return opened;
+    }
+
+    private SegmentEntryIndex open(int number, boolean isSealed) throws IOException {
+        try {
+            return new SegmentEntryIndex(files, bucketId, number, isSealed);
+        } catch (IOException e) {
+            archive.reportUnreadable(FrameLocation.pack(number, 0));
+            throw e;
+        }
     }
 
     private void add(SegmentEntryIndex segment) {

@@ -112,7 +112,9 @@ public final class OfflineBucket implements AutoCloseable {
     /** Compresses a segment whose successor exists. Returns the failure, or an empty string. */
     public String compress(int segmentNumber, BooleanSupplier isCancelled) {
         // A compressor works on one segment at a time.
-        SegmentCompressor compressor = new SegmentCompressor(bucketId, reindex.files(), archive);
+        SegmentCompressor compressor =
+                new SegmentCompressor(
+                        bucketId, reindex.files(), archive, /* onCorruptFrame= */ _ -> {});
         compressor.compress(segmentNumber, WritePace.PROMPT, isCancelled);
         return compressor.statusOf(segmentNumber).problem();
     }

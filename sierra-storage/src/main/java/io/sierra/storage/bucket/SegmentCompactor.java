@@ -15,6 +15,7 @@ import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.BucketIndex;
+import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.internal.BulkWriteGate;
 import io.sierra.storage.internal.BulkWriteRule.Decision;
 import io.sierra.storage.internal.SnapshotStreamNaming;
@@ -37,6 +38,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -98,6 +100,7 @@ final class SegmentCompactor implements AutoCloseable {
     private final BackgroundTask task;
     private final SegmentReplacer replacer;
     private final BulkWriteGate bulkWrites;
+    private final LongConsumer onCorruptFrame;
 
     /** The bucket's partitions; set before any tombstone is added. */
     private List<Integer> partitionIds = List.of();
@@ -141,7 +144,9 @@ final class SegmentCompactor implements AutoCloseable {
             Erasures confirmed,
             TombstoneBudget budget,
             BulkWriteGate bulkWrites,
-            IntFunction<@Nullable String> damage) {
+            IntFunction<@Nullable String> damage,
+            LongConsumer onCorruptFrame) {
+        this.onCorruptFrame = onCorruptFrame;
         this.bucketId = bucketId;
         this.files = files;
         this.index = index;
@@ -454,6 +459,9 @@ final class SegmentCompactor implements AutoCloseable {
                         batch.erasures(),
                         partitionIds,
                         isDiskFull() || waiting.isLate(files.clock().millis()));
+        if (!outcome.damage().isEmpty()) {
+            onCorruptFrame.accept(FrameLocation.pack(next, outcome.damage().getFirst().start()));
+        }
         if (outcome.isIndexStale()) {
             index.renew(next);
         }

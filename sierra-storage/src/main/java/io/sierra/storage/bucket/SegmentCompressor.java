@@ -4,6 +4,7 @@ import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.Features;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.erase.PacedReading;
+import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.PacedWriting;
 import io.sierra.storage.index.WritePace;
 import io.sierra.storage.internal.CompressionStatus;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,6 +57,7 @@ public final class SegmentCompressor {
     private final BucketFiles files;
     private final Device device;
     private final BucketArchive archive;
+    private final LongConsumer onCorruptFrame;
 
     /** The status of each examined segment. An entry is removed when its file is replaced. */
     private final Map<Integer, CompressionStatus> examined = new ConcurrentHashMap<>();
@@ -62,7 +65,9 @@ public final class SegmentCompressor {
     private final Map<Integer, Long> retryAtMillis = new ConcurrentHashMap<>();
     @Published private volatile boolean closed;
 
-    SegmentCompressor(int bucketId, BucketFiles files, BucketArchive archive) {
+    SegmentCompressor(
+            int bucketId, BucketFiles files, BucketArchive archive, LongConsumer onCorruptFrame) {
+        this.onCorruptFrame = onCorruptFrame;
         this.bucketId = bucketId;
         this.files = files;
         this.device = files.device();
@@ -126,6 +131,9 @@ public final class SegmentCompressor {
     /** Schedules a retry. A corrupt segment is not pending, because it probably needs a repair. */
     private CompressionStatus failed(int number, Throwable cause) {
         boolean isCorrupt = cause instanceof CorruptSegmentException;
+        if (isCorrupt) {
+            onCorruptFrame.accept(FrameLocation.pack(number, 0));
+        }
         long delayMillis = isCorrupt ? TimeUnit.DAYS.toMillis(1) : RETRY_MILLIS;
         retryAtMillis.put(number, files.clock().millis() + delayMillis);
         return new CompressionStatus(

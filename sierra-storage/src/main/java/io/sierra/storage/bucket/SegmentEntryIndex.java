@@ -2,7 +2,10 @@ package io.sierra.storage.bucket;
 
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileWindow;
+import io.sierra.storage.log.LogWalk;
+import io.sierra.storage.log.SegmentEnd;
 import io.sierra.storage.segment.Checkpoint;
+import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
@@ -15,14 +18,21 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * An in-memory index of one segment's entries, by partition and log index. Used by one thread at a
  * time.
+ *
+ * <p>A corrupt range can hide the replacement of an earlier entry (rule D4). In a corrupt segment,
+ * the index therefore has only the partitions whose hash chains prove that nothing is missing.
  */
 final class SegmentEntryIndex implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentEntryIndex.class);
@@ -44,14 +54,24 @@ final class SegmentEntryIndex implements AutoCloseable {
     private final int number;
     private final boolean isSealed;
 
-    /** Last committed log index by partition, from the next checkpoint; empty if not sealed. */
-    private final Map<Integer, Long> confirmedEnds = new HashMap<>();
+    /** The committed ends by partition, from the next checkpoint; empty if not sealed. */
+    private final Map<Integer, Checkpoint.Position> confirmedEnds = new HashMap<>();
+
+    private final BucketFiles files;
+    private final LogWalk walk = new LogWalk(List.of(), new LogWalk.Listener() {});
+    private final Set<Integer> incompletePartitions = new HashSet<>();
+
+    /** The offset of the first corrupt range, or -1. */
+    private long corruptOffset = -1;
+
+    /** The end of a sealed segment's frames; negative until the scan starts. */
+    private long dataEnd = -1;
 
     private final Map<Integer, EntryOffsetIndex> partitions = new HashMap<>();
 
     private long readEnd = SegmentHeader.LENGTH_BYTES;
 
-    /** True if the last scan stopped at the end of the frames or at an unreadable frame. */
+    /** True if the last scan stopped at the end of the frames or at an I/O error. */
     private boolean hasEnded;
 
     /** Whether {@link LogEntryReader#scanAfter} has considered the following segment. */
@@ -62,11 +82,12 @@ final class SegmentEntryIndex implements AutoCloseable {
     SegmentEntryIndex(BucketFiles files, int bucketId, int number, boolean isSealed)
             throws IOException {
         SegmentId segment = files.segment(bucketId, number);
+        this.files = files;
         this.number = number;
         this.isSealed = isSealed;
         if (isSealed) {
             checkpoint(files, bucketId, number + 1)
-                    .forEach(end -> confirmedEnds.put(end.partitionId(), end.lastLogIndex()));
+                    .forEach(end -> confirmedEnds.put(end.partitionId(), end));
         }
         // A scan step discards the rest of its last read, so one read just covers a short step.
         long blocks = files.segmentSizeBytes() / MIN_STEPS / FileWindow.BLOCK_BYTES + 2;
@@ -131,13 +152,14 @@ final class SegmentEntryIndex implements AutoCloseable {
         entrySearch.forget();
         hasEnded = true; // stays true if the scan throws
         // Reuse the open handle: compaction may have replaced the file at this path.
-        FrameWalk frames = FrameWalk.upTo(entrySearch, end).from(readEnd);
-        FrameReader frame = frames.frame();
-        while (frames.nextIfValid()) {
-            if (frame.kind().isLogEntry()) {
-                partitions
-                        .computeIfAbsent(frame.partitionId(), _ -> new EntryOffsetIndex())
-                        .put(frame.logIndex(), frame.lastLogIndex(), readEnd);
+        FrameWalk frames = FrameWalk.upTo(entrySearch, isSealed ? dataEnd() : end).from(readEnd);
+        while (readEnd < end && frames.next()) {
+            DamagedRange damage = frames.damage();
+            if (damage == null) {
+                add(frames.frame());
+            } else {
+                walk.noteDamage(damage);
+                corruptOffset = corruptOffset < 0 ? damage.start() : corruptOffset;
             }
             readEnd = frames.fileOffset();
         }
@@ -147,8 +169,61 @@ final class SegmentEntryIndex implements AutoCloseable {
         if (isSealed && hasEnded) {
             readEnd = Long.MAX_VALUE;
             partitions.forEach(
-                    (id, entries) -> entries.truncateAfter(confirmedEnds.getOrDefault(id, 0L)));
+                    (id, entries) -> entries.truncateAfter(confirmedEnd(id).lastLogIndex()));
+            excludeUnless(id -> walk.fits(confirmedEnd(id)));
         }
+    }
+
+    private long dataEnd() throws IOException {
+        if (dataEnd < 0) {
+            long recorded =
+                    SegmentEnd.dataEndOf(
+                            files.device(), entrySearch.frame().segment(), files.storeId());
+            dataEnd = recorded == FrameWalk.UNKNOWN_END ? entrySearch.lengthBytes() : recorded;
+        }
+        return dataEnd;
+    }
+
+    private Checkpoint.Position confirmedEnd(int partitionId) {
+        return confirmedEnds.getOrDefault(partitionId, Checkpoint.Position.none(partitionId));
+    }
+
+    private void add(FrameReader frame) {
+        walk.followAllIn(frame);
+        walk.follow(frame);
+        if (frame.kind().isLogEntry()) {
+            partitions
+                    .computeIfAbsent(frame.partitionId(), _ -> new EntryOffsetIndex())
+                    .put(frame.logIndex(), frame.lastLogIndex(), frame.fileOffset());
+        }
+    }
+
+    /** Checks the fully scanned open segment, which has no later checkpoint, against the logs. */
+    void compareWith(IntFunction<PartitionLog> logs) {
+        excludeUnless(id -> {
+            Checkpoint.Position scanned = walk.positionOf(id);
+            Checkpoint.Position known = logs.apply(id).positionAfter(scanned.lastLogIndex());
+            return walk.isWhole(id)
+                    || (known.lastLogIndex() == scanned.lastLogIndex()
+                            && known.digest() == scanned.digest());
+        });
+    }
+
+    private void excludeUnless(IntPredicate isEndProven) {
+        if (corruptOffset < 0) {
+            return;
+        }
+        incompletePartitions.clear();
+        for (int id : partitions.keySet()) {
+            if (walk.lossOf(id) != null || !isEndProven.test(id)) {
+                incompletePartitions.add(id);
+            }
+        }
+    }
+
+    /** Returns the offset of the first corrupt range that the scan has met, or -1. */
+    long corruptOffset() {
+        return corruptOffset;
     }
 
     /**
@@ -157,7 +232,10 @@ final class SegmentEntryIndex implements AutoCloseable {
      */
     boolean has(int partitionId, long logIndex) {
         EntryOffsetIndex entries = partitions.get(partitionId);
-        return entries != null && entries.has(logIndex) && (!isSealed || readEnd == Long.MAX_VALUE);
+        return entries != null
+                && entries.has(logIndex)
+                && !incompletePartitions.contains(partitionId)
+                && (!isSealed || readEnd == Long.MAX_VALUE);
     }
 
     /** See {@link EntryOffsetIndex#fileOffsets}. Requires {@link #has}. */

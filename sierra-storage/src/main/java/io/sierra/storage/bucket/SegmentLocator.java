@@ -1,9 +1,13 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.segment.Checkpoint;
+import io.sierra.storage.segment.SegmentHeader;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongConsumer;
 import org.agrona.collections.Long2LongHashMap;
 
 /** Finds the segment of a log entry in the segments' checkpoints, which it caches. Thread-safe. */
@@ -12,10 +16,14 @@ final class SegmentLocator {
     private final int bucketId;
     private final BucketFiles files;
 
+    /** Receives the {@link FrameLocation} of a checkpoint that cannot be read. */
+    private final LongConsumer onUnreadable;
+
     /** By segment number and partition id: the last log index before the segment. */
     private final Map<Integer, Long2LongHashMap> checkpoints = new ConcurrentHashMap<>();
 
-    SegmentLocator(int bucketId, BucketFiles files) {
+    SegmentLocator(int bucketId, BucketFiles files, LongConsumer onUnreadable) {
+        this.onUnreadable = onUnreadable;
         this.bucketId = bucketId;
         this.files = files;
     }
@@ -25,7 +33,7 @@ final class SegmentLocator {
         Long2LongHashMap ends = checkpoints.get(segment);
         if (ends == null) {
             ends = new Long2LongHashMap(/* missingValue= */ -1);
-            for (Checkpoint.Position end : SegmentEntryIndex.checkpoint(files, bucketId, segment)) {
+            for (Checkpoint.Position end : checkpointOf(segment)) {
                 ends.put(end.partitionId(), end.lastLogIndex());
             }
             if (checkpoints.size() >= MAX_CHECKPOINTS) {
@@ -34,6 +42,15 @@ final class SegmentLocator {
             checkpoints.put(segment, ends);
         }
         return logIndex <= ends.get(partitionId);
+    }
+
+    private List<Checkpoint.Position> checkpointOf(int segment) throws IOException {
+        try {
+            return SegmentEntryIndex.checkpoint(files, bucketId, segment);
+        } catch (IOException e) {
+            onUnreadable.accept(FrameLocation.pack(segment, SegmentHeader.LENGTH_BYTES));
+            throw e;
+        }
     }
 
     /** Returns the entry's segment, which must be in the given inclusive range. */

@@ -128,6 +128,14 @@ public final class BucketReader {
         return new FrameCursor(files, erasures, onCorruptFrame, archived, /* isWriter= */ false);
     }
 
+    /**
+     * Reports a {@link FrameLocation} that could not be read without a cursor, and may be corrupt.
+     */
+    @Internal
+    public void reportUnreadable(long location) {
+        onCorruptFrame.accept(location);
+    }
+
     /** Tells this reader which frames are in cold storage. */
     public void avoid(ArchivedFrames frames) {
         archived = frames;

@@ -24,6 +24,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
 import java.util.Objects;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
@@ -183,6 +184,9 @@ public final class FrameCursor implements EventView, AutoCloseable {
                     : reader;
         } catch (CorruptSegmentException e) {
             throw reported(e, location);
+        } catch (NoSuchFileException e) {
+            onCorruptFrame.accept(location);
+            throw e;
         }
     }
 
