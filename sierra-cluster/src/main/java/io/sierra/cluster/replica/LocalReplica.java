@@ -425,7 +425,8 @@ final class LocalReplica implements ReplicaActions {
         return result instanceof AppendResult.Refused(Failure failure)
                 && (failure instanceof Failure.DiskFull
                         || failure instanceof Failure.AllocationFailed
-                        || failure instanceof Failure.IndexingFailed)
+                        || failure instanceof Failure.IndexingFailed
+                        || failure instanceof Failure.PartitionFailed)
                 && protocol.hearsVoterWithRoom()
                 && !protocol.isMajorityFull();
     }

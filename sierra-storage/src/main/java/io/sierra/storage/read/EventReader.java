@@ -50,7 +50,7 @@ public interface EventReader {
 
     /**
      * Returns a local-only view of this reader. A read that would need another node throws {@link
-     * ElsewhereException} before it calls its visitor.
+     * ElsewhereException}: before it calls its visitor, unless the read meets corruption.
      */
     default EventReader nearby() {
         return this;

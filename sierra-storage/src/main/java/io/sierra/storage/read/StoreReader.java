@@ -154,16 +154,20 @@ public final class StoreReader implements EventReader {
     @Override
     public boolean get(EventId id, ReadHint hint, EventVisitor visitor) throws IOException {
         int homePartition = partitioning.partitionNamedBy(id);
-        if (!hint.saysNothingIsThere()
-                && get(
-                        partitioning.bucketOf(homePartition),
-                        id,
-                        hint,
-                        partitionId -> partitionId == homePartition,
-                        visitor)) {
-            return true;
-        }
         IOException unavailable = null;
+        try {
+            if (!hint.saysNothingIsThere()
+                    && get(
+                            partitioning.bucketOf(homePartition),
+                            id,
+                            hint,
+                            partitionId -> partitionId == homePartition,
+                            visitor)) {
+                return true;
+            }
+        } catch (PartitionFailedException e) {
+            unavailable = e; // the event may be in another bucket
+        }
         for (int bucketId = 0; bucketId < partitioning.bucketCount(); bucketId++) {
             if (hint.saysNothingIsThere() && bucketId == partitioning.bucketOf(homePartition)) {
                 continue;
