@@ -10,6 +10,7 @@ import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.cluster.remote.KnownPartitions;
+import io.sierra.cluster.remote.OfflineReplicas.Route;
 import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.subscription.Connectivity;
@@ -46,6 +47,7 @@ import io.sierra.storage.index.IndexStatus;
 import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.internal.CompressionStatus;
 import io.sierra.storage.internal.CopyMeter;
+import io.sierra.storage.internal.HealingStatus;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MappingCache;
@@ -518,6 +520,9 @@ public final class LocalNode implements Node {
     private final class CorruptionHandler implements DamageListener {
         @Override
         public void onPartitionFailed(int partitionId) {
+            if (known != null) {
+                known.retainEnd(partitionId, reader.watermark(partitionId));
+            }
             subscriptions.onBatch(partitioning().bucketOf(partitionId));
         }
 
@@ -563,14 +568,42 @@ public final class LocalNode implements Node {
         if (knownState != null && fence() != null) {
             return new Failure.PartitionUnreachable(partitionId);
         }
-        if (knownState == null || knownState.isHere(partitionId)) {
-            return store.failureOf(partitionId);
+        Failure failure =
+                store.failureOf(partitionId); // first: the replica may go offline meanwhile
+        if (knownState == null) {
+            return failure;
+        }
+        return switch (knownState.routeOf(partitionId)) {
+            case FORWARDED -> null;
+            case PENDING -> new Failure.PartitionUnreachable(partitionId);
+            case FAILED -> failure;
+            case ONLINE -> failureOfOnline(knownState, partitionId, failure);
+        };
+    }
+
+    private static @Nullable Failure failureOfOnline(
+            KnownPartitions knownState, int partitionId, @Nullable Failure failure) {
+        if (knownState.isHere(partitionId)) {
+            return failure;
         }
         if (knownState.isKnown(partitionId)) {
             return null; // served by its replicas on other nodes
         }
-        Failure failure = store.failureOf(partitionId);
         return failure == null ? new Failure.PartitionUnreachable(partitionId) : failure;
+    }
+
+    @Internal
+    @Override
+    public @Nullable Failure localFailureOf(int partitionId) {
+        return store.failureOf(partitionId) instanceof Failure.PartitionFailed failed
+                ? failed
+                : failureOf(partitionId);
+    }
+
+    @Internal
+    @Override
+    public HealingStatus healingStatus() {
+        return store.healingStatus();
     }
 
     @Internal
@@ -595,12 +628,20 @@ public final class LocalNode implements Node {
      */
     private @Nullable Failure offlineReason(int partitionId) {
         Failure failure = failureOf(partitionId);
-        KnownPartitions knownState = known;
-        if (failure != null || (knownState != null && !knownState.isHere(partitionId))) {
+        if (failure != null || isServedRemotely(partitionId)) {
             return failure;
         }
         String reason = store.bucket(partitioning().bucketOf(partitionId)).failure();
         return reason == null ? null : new Failure.PartitionFailed(partitionId, reason);
+    }
+
+    private boolean isServedRemotely(int partitionId) {
+        return known != null
+                && (!known.isHere(partitionId) || known.routeOf(partitionId) == Route.FORWARDED);
+    }
+
+    EventStore store() {
+        return store;
     }
 
     private Connectivity connectivity() {

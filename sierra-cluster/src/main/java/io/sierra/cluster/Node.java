@@ -21,6 +21,7 @@ import io.sierra.storage.deadline.internal.DeadlineService;
 import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.internal.CompressionStatus;
 import io.sierra.storage.internal.CopyMeter;
+import io.sierra.storage.internal.HealingStatus;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
@@ -64,6 +65,18 @@ public interface Node extends AutoCloseable {
 
     /** Returns why a partition is unreadable (offline, loading, nonexistent), or null. */
     @Nullable Failure failureOf(int partitionId);
+
+    /** Like {@link #failureOf}, but also reports an offline replica whose reads are forwarded. */
+    @Internal
+    default @Nullable Failure localFailureOf(int partitionId) {
+        return failureOf(partitionId);
+    }
+
+    /** Returns the corruption on this node, and what resolves it. */
+    @Internal
+    default HealingStatus healingStatus() {
+        return HealingStatus.NONE;
+    }
 
     /** Returns the reader of committed events. */
     EventReader reader();

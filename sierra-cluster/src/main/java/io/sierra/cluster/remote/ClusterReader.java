@@ -1,5 +1,7 @@
 package io.sierra.cluster.remote;
 
+import io.sierra.cluster.remote.OfflineReplicas.Route;
+import io.sierra.cluster.remote.ReadFallback.RemoteRead;
 import io.sierra.cluster.remote.ReadRequest.StreamProperty;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.protocol.event.EventGrouping;
@@ -14,6 +16,7 @@ import io.sierra.storage.read.ElsewhereException;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventTally;
+import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.read.ListIncompleteException;
@@ -33,14 +36,18 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads any partition from any node. Committed events never change, so the local store serves a
  * read whenever it reaches the read's watermark, even for a partition that is no longer assigned to
- * this node. Otherwise another node serves the read.
+ * this node. Otherwise, or if the local replica is offline or corrupt, another node serves the
+ * read.
  */
 final class ClusterReader implements EventReader {
     private final Partitioning partitioning;
@@ -172,8 +179,13 @@ final class ClusterReader implements EventReader {
 
     private boolean isLocal(int partitionId, long watermark) {
         return watermark <= localEnd(partitionId)
+                && !isForwarded(partitionId)
                 && !isUnknown(partitionId)
                 && !known.isOutdated(partitionId);
+    }
+
+    private boolean isForwarded(int partitionId) {
+        return known.routeOf(partitionId) == Route.FORWARDED;
     }
 
     /**
@@ -184,15 +196,60 @@ final class ClusterReader implements EventReader {
         return isLocal(partitionId, watermark);
     }
 
-    /** Excludes partitions that are loading or offline, which the local store reports itself. */
+    /** Excludes partitions that are loading or have failed, which the local store reports. */
     private boolean isUnknown(int partitionId) {
-        return !known.isKnown(partitionId) && storeFailures.apply(partitionId) == null;
+        return switch (known.routeOf(partitionId)) {
+            case ONLINE -> !known.isKnown(partitionId) && storeFailures.apply(partitionId) == null;
+            case PENDING -> true;
+            case FORWARDED, FAILED -> false;
+        };
     }
 
-    private void requireKnown(int partitionId) throws PartitionUnreachableException {
+    private void requireKnown(int partitionId) throws IOException {
         if (isUnknown(partitionId)) {
             throw new PartitionUnreachableException(partitionId, "no current replica is known");
         }
+        if (known.endOf(partitionId) > localEnd(partitionId)
+                && known.routeOf(partitionId) == Route.FAILED) {
+            requireOnline(partitionId);
+        }
+    }
+
+    /** Throws the local store's failure of a partition, if there is one. */
+    private void requireOnline(int partitionId) throws IOException {
+        switch (storeFailures.apply(partitionId)) {
+            case Failure.PartitionFailed(int id, String reason) ->
+                    throw new PartitionFailedException(id, reason, /* cause= */ null);
+            case Failure.PartitionLoading(int bucketId, int percent) ->
+                    throw new PartitionLoadingException(bucketId, percent);
+            case null, default -> {}
+        }
+    }
+
+    private interface LocalRead<T> {
+        T run() throws IOException;
+    }
+
+    /** Reads one partition, locally if possible. */
+    private <T> T read(int partitionId, long watermark, LocalRead<T> local, RemoteRead<T> remote)
+            throws IOException {
+        if (isHere(partitionId, watermark)) {
+            try {
+                T result = local.run();
+                // A replica that has just gone offline may have mistaken a gap for the end.
+                if (!isForwarded(partitionId)) {
+                    return result;
+                }
+            } catch (IOException e) {
+                if (known.holdersOf(partitionId).isEmpty()) {
+                    throw e;
+                }
+                if (!isForwarded(partitionId)) {
+                    return ReadFallback.after(e, remote);
+                }
+            }
+        }
+        return remote.run(timeout);
     }
 
     // ---- Scans
@@ -212,26 +269,51 @@ final class ClusterReader implements EventReader {
             EventVisitor visitor)
             throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
-        if (isHere(partitionId, watermark)) {
-            return store.scanStream(streamId, partitionKey, range, count, watermark, visitor);
-        }
+
         ReadRequest.PartitionBound part = new ReadRequest.PartitionBound(partitionId, watermark);
-        return scan(
-                range,
-                count,
-                visitor,
+        ResumableScan progress = new ResumableScan(range, count, visitor, EventView::streamVersion);
+        ScanRequestFactory request =
                 (rest, left) ->
-                        new ReadRequest.StreamEvents(part, streamId, partitionKey, rest, left),
-                EventPage::streamVersion);
+                        new ReadRequest.StreamEvents(part, streamId, partitionKey, rest, left);
+        return read(
+                partitionId,
+                watermark,
+                () -> store.scanStream(streamId, partitionKey, range, count, watermark, progress),
+                wait ->
+                        progress.resume((rest, left) ->
+                                scan(
+                                        rest,
+                                        left,
+                                        visitor,
+                                        request,
+                                        EventPage::streamVersion,
+                                        wait)));
     }
 
     @Override
     public long scanPartition(
             int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
             throws IOException {
-        if (isHere(partitionId, watermark)) {
-            return store.scanPartition(partitionId, range, count, watermark, visitor);
-        }
+        ResumableScan progress =
+                new ResumableScan(range, count, visitor, EventView::partitionSequence);
+        return read(
+                partitionId,
+                watermark,
+                () -> store.scanPartition(partitionId, range, count, watermark, progress),
+                wait ->
+                        progress.resume((rest, left) ->
+                                scanRemotePartition(
+                                        partitionId, rest, left, watermark, visitor, wait)));
+    }
+
+    private long scanRemotePartition(
+            int partitionId,
+            ScanRange range,
+            long count,
+            long watermark,
+            EventVisitor visitor,
+            Duration wait)
+            throws IOException {
         if (range.first() >= watermark) {
             return ScanRange.NO_MORE;
         }
@@ -243,7 +325,8 @@ final class ClusterReader implements EventReader {
                 (rest, left) ->
                         new ReadRequest.PartitionEvents(
                                 part, rest, left, SelectiveVisitor.queryOf(visitor)),
-                EventPage::partitionSequence);
+                EventPage::partitionSequence,
+                wait);
     }
 
     @Override
@@ -251,28 +334,38 @@ final class ClusterReader implements EventReader {
             throws IOException {
         // Use the latest watermark, because a lagging replica may lack the tombstones.
         long watermark = Math.max(endSequence, watermark(partitionId));
-        if (isHere(partitionId, watermark)) {
-            return store.expiredRange(partitionId, firstSequence, endSequence);
-        }
-        return ExpiredRangeCodec.read(
-                askExpired(partitionId, watermark, firstSequence, endSequence));
+        return read(
+                partitionId,
+                watermark,
+                () -> store.expiredRange(partitionId, firstSequence, endSequence),
+                wait ->
+                        ExpiredRangeCodec.read(
+                                askExpired(
+                                        partitionId, watermark, firstSequence, endSequence, wait)));
     }
 
     @Internal
     @Override
     public @Nullable LostRange lostRange(int partitionId, long sequence) throws IOException {
         long end = sequence + 1;
-        return isHere(partitionId, end)
-                ? store.lostRange(partitionId, sequence)
-                : ExpiredRangeCodec.readLoss(askExpired(partitionId, end, sequence, end));
+        return read(
+                        partitionId,
+                        end,
+                        () -> Optional.ofNullable(store.lostRange(partitionId, sequence)),
+                        wait ->
+                                Optional.ofNullable(
+                                        ExpiredRangeCodec.readLoss(
+                                                askExpired(partitionId, end, sequence, end, wait))))
+                .orElse(null);
     }
 
-    private MessageReader askExpired(int partitionId, long watermark, long first, long end)
+    private MessageReader askExpired(
+            int partitionId, long watermark, long first, long end, Duration wait)
             throws IOException {
         ReadRequest request =
                 new ReadRequest.ExpiredEvents(
                         new ReadRequest.PartitionBound(partitionId, watermark), first, end);
-        return new MessageReader(others().ask(request, timeout).events());
+        return new MessageReader(others().ask(request, wait).events());
     }
 
     /** Builds the request for the remainder of a range. */
@@ -290,22 +383,23 @@ final class ClusterReader implements EventReader {
             long count,
             EventVisitor visitor,
             ScanRequestFactory rest,
-            PositionExtractor position)
+            PositionExtractor position,
+            Duration wait)
             throws IOException {
         ScanRange wanted = range;
         long left = count;
         while (true) {
-            try (ReadResponse.Found answer = pageOf(rest.of(wanted, left))) {
+            try (ReadResponse.Found answer = pageOf(rest.of(wanted, left), wait)) {
                 EventPage page = new EventPage(answer.events(), answer.reservation());
                 while (page.next()) {
+                    if (left == 0) {
+                        return position.of(page);
+                    }
                     if (!page.isSkipped()) {
                         left = visitor.onEvent(page) ? left - 1 : 0;
                     } else if (!((SelectiveVisitor) visitor)
                             .onSkipped(page.partitionSequence(), page.skippedEnd())) {
                         left = 0;
-                    }
-                    if (left == 0) {
-                        return page.next() ? position.of(page) : answer.value();
                     }
                 }
                 if (answer.value() == ScanRange.NO_MORE
@@ -318,12 +412,12 @@ final class ClusterReader implements EventReader {
         }
     }
 
-    private ReadResponse.Found pageOf(ReadRequest request) throws IOException {
+    private ReadResponse.Found pageOf(ReadRequest request, Duration wait) throws IOException {
         ReadResponse.Found page =
                 prefetched != null && request instanceof ReadRequest.PartitionEvents scan
                         ? prefetched.answer(scan)
                         : null;
-        return page != null ? page : others().ask(request, timeout);
+        return page != null ? page : others().ask(request, wait);
     }
 
     // ---- Look-ups
@@ -339,18 +433,25 @@ final class ClusterReader implements EventReader {
             StreamId streamId, PartitionKey partitionKey, long watermark, ReadHint hint)
             throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
-        if (isHere(partitionId, watermark)) {
-            return store.streamVersion(streamId, partitionKey, watermark, hint);
-        }
-        return lookUp(StreamProperty.LAST_VERSION, streamId, partitionKey, watermark).value();
+        return read(
+                partitionId,
+                watermark,
+                () -> store.streamVersion(streamId, partitionKey, watermark, hint),
+                wait ->
+                        lookUp(StreamProperty.LAST_VERSION, streamId, partitionKey, watermark, wait)
+                                .value());
     }
 
     private ReadResponse.Found lookUp(
-            StreamProperty property, StreamId streamId, PartitionKey key, long watermark)
+            StreamProperty property,
+            StreamId streamId,
+            PartitionKey key,
+            long watermark,
+            Duration wait)
             throws IOException {
         ReadRequest.PartitionBound part =
                 new ReadRequest.PartitionBound(partitioning.partitionOf(key), watermark);
-        return others().ask(new ReadRequest.StreamLookup(property, part, streamId, key), timeout);
+        return others().ask(new ReadRequest.StreamLookup(property, part, streamId, key), wait);
     }
 
     @Override
@@ -362,12 +463,19 @@ final class ClusterReader implements EventReader {
     public TrimTombstoneMetadata trimHistory(
             StreamId streamId, PartitionKey partitionKey, long watermark) throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
-        if (isHere(partitionId, watermark)) {
-            return store.trimHistory(streamId, partitionKey, watermark);
-        }
+        return read(
+                partitionId,
+                watermark,
+                () -> store.trimHistory(streamId, partitionKey, watermark),
+                wait -> remoteTrimHistory(streamId, partitionKey, watermark, wait));
+    }
+
+    private TrimTombstoneMetadata remoteTrimHistory(
+            StreamId streamId, PartitionKey partitionKey, long watermark, Duration wait)
+            throws IOException {
         try {
             ReadResponse.Found answer =
-                    lookUp(StreamProperty.TRIM_HISTORY, streamId, partitionKey, watermark);
+                    lookUp(StreamProperty.TRIM_HISTORY, streamId, partitionKey, watermark, wait);
             return new TrimTombstoneMetadata(
                     answer.value(),
                     new MessageReader(answer.events()).int64(),
@@ -381,11 +489,18 @@ final class ClusterReader implements EventReader {
     public long lifeStart(StreamId streamId, PartitionKey partitionKey, long watermark)
             throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
-        if (isHere(partitionId, watermark)) {
-            return store.lifeStart(streamId, partitionKey, watermark);
-        }
+        return read(
+                partitionId,
+                watermark,
+                () -> store.lifeStart(streamId, partitionKey, watermark),
+                wait -> remoteLifeStart(streamId, partitionKey, watermark, wait));
+    }
+
+    private long remoteLifeStart(
+            StreamId streamId, PartitionKey partitionKey, long watermark, Duration wait)
+            throws IOException {
         try {
-            return lookUp(StreamProperty.GENERATION_START, streamId, partitionKey, watermark)
+            return lookUp(StreamProperty.GENERATION_START, streamId, partitionKey, watermark, wait)
                     .value();
         } catch (OlderReleaseException _) {
             return 0; // nothing can be trimmed while such an old node is a member
@@ -401,38 +516,57 @@ final class ClusterReader implements EventReader {
     public boolean get(EventId id, ReadHint hint, EventVisitor visitor) throws IOException {
         int named = partitioning.partitionNamedBy(id);
         boolean isNamedNear = isNear(named);
-        if (!isNamedNear && find(id, List.of(wholeOf(named)), visitor)) {
+        if (!isNamedNear && find(id, List.of(wholeOf(named)), visitor, timeout)) {
             return true;
         }
+        // A lagging replica may miss an erasure, and the event id need not name the partition.
+        int[] lagging = {-1};
+        boolean[] isDelivered = {false};
+        EventVisitor unlessLagging =
+                event -> {
+                    isDelivered[0] = isNear(event.partitionId());
+                    lagging[0] = isDelivered[0] ? -1 : event.partitionId();
+                    return isDelivered[0] && visitor.onEvent(event);
+                };
         IOException notServed = null;
         try {
-            // A lagging replica may miss an erasure, and the event id need not name the partition.
-            int[] lagging = {-1};
-            boolean isHere =
-                    store.get(
-                            id,
-                            hint,
-                            event -> {
-                                lagging[0] = isNear(event.partitionId()) ? -1 : event.partitionId();
-                                return lagging[0] < 0 && visitor.onEvent(event);
-                            });
-            if (isHere) {
-                return lagging[0] < 0 || find(id, List.of(wholeOf(lagging[0])), visitor);
-            }
+            var _ = store.get(id, hint, unlessLagging);
         } catch (PartitionLoadingException | PartitionFailedException e) {
             notServed = e; // another node may have the event
+        } catch (IOException e) {
+            if (isDelivered[0]) {
+                throw e;
+            }
+            return ReadFallback.after(
+                    e, wait -> find(id, boundsOf(watermarks(partitioning)), visitor, wait));
         }
+        if (isDelivered[0]) {
+            return true;
+        }
+        if (lagging[0] >= 0) {
+            return find(id, List.of(wholeOf(lagging[0])), visitor, timeout);
+        }
+        if (findInRemotePartitions(id, isNamedNear ? -1 : named, visitor)) {
+            return true;
+        }
+        requireForwarded(notServed);
+        return false;
+    }
+
+    private boolean findInRemotePartitions(EventId id, int excludedId, EventVisitor visitor)
+            throws IOException {
+        IOException notServed = null;
         List<ReadRequest.PartitionBound> remoteParts = new ArrayList<>();
         for (int partitionId = 0; partitionId < partitioning.partitionCount(); partitionId++) {
-            if ((partitionId != named || isNamedNear) && !isNear(partitionId)) {
+            if (partitionId != excludedId && !isNear(partitionId)) {
                 try {
                     remoteParts.add(wholeOf(partitionId));
-                } catch (PartitionUnreachableException e) {
+                } catch (PartitionUnreachableException | PartitionFailedException e) {
                     notServed = e;
                 }
             }
         }
-        if (find(id, remoteParts, visitor)) {
+        if (find(id, remoteParts, visitor, timeout)) {
             return true;
         }
         if (notServed != null) {
@@ -441,19 +575,43 @@ final class ClusterReader implements EventReader {
         return false;
     }
 
-    private ReadRequest.PartitionBound wholeOf(int partitionId)
-            throws PartitionUnreachableException {
+    /** Throws if a search has missed a partition that the local store could not serve. */
+    private void requireForwarded(@Nullable IOException notServed) throws IOException {
+        if (notServed == null) {
+            return;
+        }
+        if (!(notServed instanceof PartitionFailedException failed
+                && isForwarded(failed.partitionId()))) {
+            throw notServed;
+        }
+        for (int partitionId = 0; partitionId < partitioning.partitionCount(); partitionId++) {
+            if (!isForwarded(partitionId)) {
+                requireOnline(partitionId);
+            }
+        }
+    }
+
+    /** Returns the bounds of the partitions whose watermark is not 0. */
+    private static List<ReadRequest.PartitionBound> boundsOf(long[] watermarks) {
+        return IntStream.range(0, watermarks.length)
+                .filter(id -> watermarks[id] > 0)
+                .mapToObj(id -> new ReadRequest.PartitionBound(id, watermarks[id]))
+                .toList();
+    }
+
+    private ReadRequest.PartitionBound wholeOf(int partitionId) throws IOException {
         requireKnown(partitionId);
         return new ReadRequest.PartitionBound(partitionId, watermark(partitionId));
     }
 
-    private boolean find(EventId id, List<ReadRequest.PartitionBound> parts, EventVisitor visitor)
+    private boolean find(
+            EventId id, List<ReadRequest.PartitionBound> parts, EventVisitor visitor, Duration wait)
             throws IOException {
         if (parts.isEmpty()) {
             return false;
         }
         try (ReadResponse.Found answer =
-                others().search(parts, asked -> new ReadRequest.FindEvent(asked, id), timeout)) {
+                others().search(parts, asked -> new ReadRequest.FindEvent(asked, id), wait)) {
             EventPage page = new EventPage(answer.events(), answer.reservation());
             if (!page.next()) {
                 return false;
@@ -476,16 +634,23 @@ final class ClusterReader implements EventReader {
             }
         } catch (PartitionLoadingException | PartitionFailedException e) {
             notServed = e; // another node may have the stream
+            remoteParts = extractRemote(watermarks.clone()); // a replica may have gone offline
+        } catch (IOException e) {
+            return ReadFallback.after(e, wait -> findStream(streamId, boundsOf(watermarks), wait));
         }
-        RemoteReadClient.RequestFactory request =
-                asked -> new ReadRequest.FindStream(asked, streamId);
-        if (!remoteParts.isEmpty() && others().search(remoteParts, request, timeout).value() > 0) {
+        if (findStream(streamId, remoteParts, timeout)) {
             return true;
         }
-        if (notServed != null) {
-            throw notServed;
-        }
+        requireForwarded(notServed);
         return false;
+    }
+
+    private boolean findStream(
+            StreamId streamId, List<ReadRequest.PartitionBound> parts, Duration wait)
+            throws IOException {
+        RemoteReadClient.RequestFactory request =
+                asked -> new ReadRequest.FindStream(asked, streamId);
+        return !parts.isEmpty() && others().search(parts, request, wait).value() > 0;
     }
 
     // ---- Lists
@@ -493,19 +658,37 @@ final class ClusterReader implements EventReader {
     @Override
     public StreamPage listStreams(StreamRange range, int count, long[] watermarks)
             throws IOException {
+        List<StreamPage> pages =
+                collect(
+                        watermarks,
+                        here -> store.listStreams(range, count, here),
+                        asked -> new ReadRequest.ListStreams(asked, range, count),
+                        StreamPageCodec::read);
+        return pages.size() == 1 ? pages.getFirst() : StreamPage.merge(pages, count);
+    }
+
+    private interface LocalListing<T> {
+        T of(long[] watermarks) throws IOException;
+    }
+
+    /** Returns partial listings, taking each partition from exactly one replica. */
+    private <T> List<T> collect(
+            long[] watermarks,
+            LocalListing<T> local,
+            RemoteReadClient.RequestFactory request,
+            Function<MessageReader, T> decoder)
+            throws IOException {
         long[] here = watermarks.clone();
-        List<ReadRequest.PartitionBound> remoteParts = extractRemote(here);
-        if (remoteParts.isEmpty()) {
-            return store.listStreams(range, count, here);
+        List<MessageReader> responses = listRemotely(extractRemote(here), request, timeout);
+        List<T> listings = new ArrayList<>();
+        try {
+            listings.add(local.of(here));
+        } catch (IOException e) {
+            responses.addAll(
+                    ReadFallback.after(e, wait -> listRemotely(boundsOf(here), request, wait)));
         }
-        List<StreamPage> pages = new ArrayList<>();
-        for (MessageReader page :
-                listRemotely(
-                        remoteParts, asked -> new ReadRequest.ListStreams(asked, range, count))) {
-            pages.add(StreamPageCodec.read(page));
-        }
-        pages.add(store.listStreams(range, count, here));
-        return StreamPage.merge(pages, count);
+        responses.forEach(response -> listings.add(decoder.apply(response)));
+        return listings;
     }
 
     /** Falls back to iterating over the streams only if the stores cannot supply totals. */
@@ -527,21 +710,19 @@ final class ClusterReader implements EventReader {
         }
     }
 
-    /** Sums the counts, taking each partition from exactly one replica. */
     private EventCounts sumCounts(
             byte[] prefix,
             EventGrouping by,
             long[] watermarks,
             RemoteReadClient.RequestFactory request)
             throws IOException {
-        long[] here = watermarks.clone();
-        List<ReadRequest.PartitionBound> remoteParts = extractRemote(here);
         EventTally tally = new EventTally();
-        if (!remoteParts.isEmpty()) {
-            listRemotely(remoteParts, request)
-                    .forEach(counts -> tally.add(EventCountsCodec.read(counts)));
-        }
-        tally.add(store.countEvents(prefix, by, here));
+        collect(
+                        watermarks,
+                        here -> store.countEvents(prefix, by, here),
+                        request,
+                        EventCountsCodec::read)
+                .forEach(tally::add);
         return tally.counts();
     }
 
@@ -564,10 +745,12 @@ final class ClusterReader implements EventReader {
 
     /** Fetches listings from the stream catalogues of other nodes. */
     private List<MessageReader> listRemotely(
-            List<ReadRequest.PartitionBound> parts, RemoteReadClient.RequestFactory request)
+            List<ReadRequest.PartitionBound> parts,
+            RemoteReadClient.RequestFactory request,
+            Duration wait)
             throws IOException {
         List<MessageReader> lists = new ArrayList<>();
-        for (ReadResponse.Found answer : askForLists(parts, request)) {
+        for (ReadResponse.Found answer : askForLists(parts, request, wait)) {
             if (answer.value() < 0) {
                 int bucketId = partitioning.bucketOf(parts.getFirst().partitionId());
                 throw new ListIncompleteException(bucketId, (int) -answer.value());
@@ -578,10 +761,12 @@ final class ClusterReader implements EventReader {
     }
 
     private List<ReadResponse.Found> askForLists(
-            List<ReadRequest.PartitionBound> parts, RemoteReadClient.RequestFactory request)
+            List<ReadRequest.PartitionBound> parts,
+            RemoteReadClient.RequestFactory request,
+            Duration wait)
             throws IOException {
         try {
-            return others().askAll(parts, request, timeout);
+            return parts.isEmpty() ? List.of() : others().askAll(parts, request, wait);
         } catch (PartitionUnreachableException e) {
             // Older releases report an unsupported request only in the error text.
             if (String.valueOf(e.getMessage()).contains(MessageReader.UNKNOWN_QUESTION)) {

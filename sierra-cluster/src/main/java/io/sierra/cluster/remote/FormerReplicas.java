@@ -84,6 +84,7 @@ public final class FormerReplicas {
                     followErasures(id, reader.watermark(id));
                 } else if (has(id)
                         && !reader.isNear(id)
+                        && !known.offline().contains(id)
                         && bucketOf(id).store().readOnlyReason() != null) {
                     applyAhead(id);
                 }

@@ -6,9 +6,11 @@ import io.sierra.cluster.membership.RemovedReplicas.Removal;
 import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Terms;
+import io.sierra.cluster.remote.OfflineReplicas.Route;
 import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.replica.PartitionView;
 import io.sierra.protocol.internal.Internal;
+import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Published;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -21,6 +23,7 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +44,7 @@ public final class KnownPartitions {
     private final AtomicIntegerArray downNodes;
 
     private final RemovedReplicas removed = new RemovedReplicas();
+    private final OfflineReplicas offline;
     private final AtomicLong version = new AtomicLong();
 
     /** The {@link #version} at the start of the last {@link #review}. */
@@ -79,6 +83,15 @@ public final class KnownPartitions {
     }
 
     public KnownPartitions(Member self, PartitionTable table, int partitionCount) {
+        this(self, table, partitionCount, _ -> null);
+    }
+
+    KnownPartitions(
+            Member self,
+            PartitionTable table,
+            int partitionCount,
+            IntFunction<@Nullable Failure> storeFailures) {
+        this.offline = new OfflineReplicas(partitionCount, storeFailures);
         this.self = self;
         this.table = table;
         this.received = new AtomicReferenceArray<>(partitionCount);
@@ -166,6 +179,37 @@ public final class KnownPartitions {
     @Internal
     public RemovedReplicas removed() {
         return removed;
+    }
+
+    @Internal
+    public int partitionCount() {
+        return ends.length();
+    }
+
+    @Internal
+    public OfflineReplicas offline() {
+        return offline;
+    }
+
+    /** Returns whether the local replica is offline, and if so, whether others serve its reads. */
+    @Internal
+    public Route routeOf(int partitionId) {
+        Route route = offline.routeOf(partitionId);
+        if (route == Route.ONLINE) {
+            return route;
+        }
+        if (isReported(partitionId)) {
+            return Route.FORWARDED;
+        }
+        boolean isOnlyReplica = isHere(partitionId) && holdersOf(partitionId).isEmpty();
+        return isOnlyReplica ? Route.FAILED : route;
+    }
+
+    /** Returns the leader that was found for an offline replica, or NOBODY. */
+    @Internal
+    public int polledLeaderOf(int partitionId) {
+        int leader = offline.leaderOf(partitionId);
+        return leader == PartitionTable.NOBODY || isGone(leader) ? PartitionTable.NOBODY : leader;
     }
 
     /** Sets the test of whether the agreed placement assigns a partition to this node. */
@@ -266,6 +310,10 @@ public final class KnownPartitions {
 
     /** Index of the node that leads a partition, or {@link PartitionTable#NOBODY}. */
     public int leaderOf(int partitionId) {
+        int polled = polledLeaderOf(partitionId);
+        if (polled != PartitionTable.NOBODY) {
+            return polled;
+        }
         ReceivedMetadata reported = received.get(partitionId);
         int leader = table.leaderOf(partitionId);
         if (reported == null
@@ -288,6 +336,10 @@ public final class KnownPartitions {
 
     /** Like {@link #leaderOf}, but returns NOBODY if the leader was not heard from recently. */
     public int heardLeaderOf(int partitionId) {
+        int polled = polledLeaderOf(partitionId);
+        if (polled != PartitionTable.NOBODY) {
+            return polled;
+        }
         PartitionView view = table.viewOf(partitionId);
         if (isHere(partitionId) || view.conflict() != null) {
             Member leader = view.leader();
@@ -351,6 +403,11 @@ public final class KnownPartitions {
                 holders.add(voter.node());
             }
         }
+        for (int source : offline.sourcesOf(partitionId)) {
+            if (!holders.contains(source)) {
+                holders.add(source); // a corrupt log may have lost its configuration
+            }
+        }
         holders.remove((Integer) self.node());
         return holders;
     }
@@ -369,6 +426,12 @@ public final class KnownPartitions {
     /** Records a committed end reported by another node; returns true if the end advanced. */
     boolean raiseEnd(int partitionId, long end) {
         return ends.getAndAccumulate(partitionId, end, Math::max) < end;
+    }
+
+    /** Keeps an end visible even if healing reopens the local log at an earlier commit index. */
+    @Internal
+    public void retainEnd(int partitionId, long end) {
+        var _ = raiseEnd(partitionId, end);
     }
 
     /** Records metadata from a leader; returns true if the partition's leader changed. */

@@ -195,7 +195,8 @@ final class MetadataBroadcaster {
     private boolean isHeldWithoutLeader(int id, PartitionView view) {
         return view.leader() == null
                 && view.confirmedIndex() >= view.configurationIndex()
-                && known.isHere(id);
+                && known.isHere(id)
+                && !known.offline().contains(id);
     }
 
     private boolean hasListener(PartitionView view) {

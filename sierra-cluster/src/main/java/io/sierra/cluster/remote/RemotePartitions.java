@@ -125,7 +125,7 @@ public final class RemotePartitions implements AutoCloseable {
         int partitionCount = partitioning.partitionCount();
         this.ownNode = self.node();
         this.partitioning = partitioning;
-        this.known = new KnownPartitions(self, table, partitionCount);
+        this.known = new KnownPartitions(self, table, partitionCount, failures);
         this.metadata =
                 new MetadataBroadcaster(self.node(), partitionCount, table, known, store, sender);
         this.others = new RemoteReadClient(known, releases, sender, budget);

@@ -124,6 +124,7 @@ final class RemoteReadClient implements AutoCloseable {
         String reason = "";
         for (int attempt = 0; !left.isEmpty(); attempt++) {
             List<ReadRequest.PartitionBound> unanswered = new ArrayList<>();
+            int round = attempt;
             Capability needed = search.about(left).needs();
             Map<Integer, ReadRequest> requests = new HashMap<>();
             byNode(left, needed, attempt)
@@ -134,6 +135,10 @@ final class RemoteReadClient implements AutoCloseable {
                 ReadRequest request = Objects.requireNonNull(requests.get(asked.getKey()));
                 switch (repeatIfLarge(
                         asked.getKey(), request, asked.getValue(), timeout, waitNanos)) {
+                    case ReadResponse.Found found
+                            when isIncompleteListing(request, found)
+                                    && hasUntriedReplica(request, round) ->
+                            unanswered.addAll(request.parts());
                     case ReadResponse.Found found -> {
                         answers.add(found);
                         if (isEnough.test(found)) {
@@ -159,6 +164,18 @@ final class RemoteReadClient implements AutoCloseable {
             throw new IllegalArgumentException("a remote read requires at least one partition");
         }
         return answers;
+    }
+
+    /** Returns true if the responding node is still building its stream catalog. */
+    private static boolean isIncompleteListing(ReadRequest request, ReadResponse.Found response) {
+        return response.value() < 0
+                && (request instanceof ReadRequest.ListStreams
+                        || request instanceof ReadRequest.CountEvents
+                        || request instanceof ReadRequest.CountPrefix);
+    }
+
+    private boolean hasUntriedReplica(ReadRequest request, int attempt) {
+        return attempt + 1 < known.holdersOf(request.parts().getFirst().partitionId()).size();
     }
 
     /**

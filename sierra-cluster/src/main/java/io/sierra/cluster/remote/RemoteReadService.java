@@ -14,6 +14,7 @@ import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ListIncompleteException;
+import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.SharedThreads;
 import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
@@ -314,9 +315,8 @@ final class RemoteReadService implements AutoCloseable {
                 }
                 yield 0;
             }
-            case ReadRequest.FindEvent find -> asNumber(store.get(find.id(), page));
-            case ReadRequest.FindStream find ->
-                    asNumber(store.hasStream(find.streamId(), endsOf(find.parts())));
+            case ReadRequest.FindEvent find -> asNumber(findEvent(find, page));
+            case ReadRequest.FindStream find -> asNumber(findStream(find));
             case ReadRequest.ListStreams list -> listStreams(list, out);
             case ReadRequest.CountEvents count ->
                     countEvents(NO_PREFIX, count.by(), count.parts(), out);
@@ -338,6 +338,41 @@ final class RemoteReadService implements AutoCloseable {
                 yield 0;
             }
         };
+    }
+
+    private boolean findEvent(ReadRequest.FindEvent find, EventVisitor page) throws IOException {
+        boolean[] isFound = {false};
+        try {
+            var _ =
+                    store.get(
+                            find.id(),
+                            event -> {
+                                // An offline replica may have missed an erasure.
+                                isFound[0] = failures.apply(event.partitionId()) == null;
+                                return isFound[0] && page.onEvent(event);
+                            });
+        } catch (PartitionFailedException e) {
+            throwIfRequested(e, find);
+        }
+        return isFound[0];
+    }
+
+    private boolean findStream(ReadRequest.FindStream find) throws IOException {
+        try {
+            return store.hasStream(find.streamId(), endsOf(find.parts()));
+        } catch (PartitionFailedException e) {
+            throwIfRequested(e, find);
+            return false;
+        }
+    }
+
+    /** A search without a match reports any offline partition, even outside the request. */
+    private static void throwIfRequested(PartitionFailedException failure, ReadRequest request)
+            throws PartitionFailedException {
+        if (request.parts().stream()
+                .anyMatch(part -> part.partitionId() == failure.partitionId())) {
+            throw failure;
+        }
     }
 
     private long lookUp(ReadRequest.StreamLookup lookup, MessageWriter out) throws IOException {

@@ -22,6 +22,7 @@ import io.sierra.cluster.partition.Terms;
 import io.sierra.cluster.partition.Times;
 import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.cluster.remote.KnownPartitions;
+import io.sierra.cluster.remote.OfflineReplicas.Route;
 import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.replica.PartitionView;
@@ -44,6 +45,7 @@ import io.sierra.cluster.writers.internal.membership.ClusterAvailability;
 import io.sierra.cluster.writers.internal.membership.ClusterManager;
 import io.sierra.cluster.writers.internal.membership.MembershipSnapshot;
 import io.sierra.cluster.writers.internal.membership.NodeRuntime;
+import io.sierra.cluster.writers.internal.membership.OfflineReplicaPoller;
 import io.sierra.cluster.writers.internal.membership.PartitionRecovery;
 import io.sierra.cluster.writers.internal.membership.ProtocolAgreement;
 import io.sierra.cluster.writers.internal.membership.QuorumTracker;
@@ -203,7 +205,12 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                 new HeartbeatMonitor(Terms.MAX_NODES, this::sendHeartbeat, replicas::onNodeGone);
         this.connectivity =
                 new ClusterConnectivity(
-                        options.nodeIndex(), known, heartbeats, this::voters, options.patience());
+                        options.nodeIndex(),
+                        known,
+                        heartbeats,
+                        this::voters,
+                        (peer, id) -> nodes().running().isOffline(peer, id),
+                        options.patience());
         this.links = new BrokenLinkDetector(known, heartbeats::isHeard, runtime.nanoTime());
         this.health =
                 new NodeHealthMonitor(
@@ -248,6 +255,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                                 router,
                                 visibility,
                                 readIndex,
+                                offlineReplicaPoller(),
                                 erasures,
                                 availability,
                                 heartbeats,
@@ -304,6 +312,16 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                         ? CopyLimits.withDefaultRates(BUCKETS_MOVED_AT_ONCE)
                         : new CopyLimits(BUCKETS_MOVED_AT_ONCE, options.moveBytesPerSecond()),
                 Times.DEFAULT);
+    }
+
+    private OfflineReplicaPoller offlineReplicaPoller() {
+        return new OfflineReplicaPoller(
+                options.nodeIndex(),
+                partitioning.partitionCount(),
+                remote,
+                readIndex,
+                id -> onVisible(partitioning.bucketOf(id)),
+                runtime.nanoClock());
     }
 
     private void sendHeartbeat(int node) {
@@ -451,9 +469,12 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         onBatch.accept(bucketId);
     }
 
-    /** Switches readers to remote replicas if the local replica is absent, stalled or late. */
+    /** Switches readers to remote replicas if the local replica is unusable or late. */
     private void onReportedEnd(int partitionId, long end, boolean isLate) {
-        if (isLate || !known.isHere(partitionId) || stallOf(partitionId) != null) {
+        if (isLate
+                || !known.isHere(partitionId)
+                || known.routeOf(partitionId) != Route.ONLINE
+                || stallOf(partitionId) != null) {
             remote.onEnd(partitionId, end);
         }
     }

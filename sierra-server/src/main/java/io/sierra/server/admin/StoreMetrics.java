@@ -180,7 +180,7 @@ final class StoreMetrics {
         states.put("failed", 0);
         states.put("unreachable", 0);
         for (int id = 0; id < node.partitioning().partitionCount(); id++) {
-            states.merge(stateOf(node.failureOf(id)), 1, Integer::sum);
+            states.merge(stateOf(node.localFailureOf(id)), 1, Integer::sum);
         }
         return states;
     }

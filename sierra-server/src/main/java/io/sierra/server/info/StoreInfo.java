@@ -97,7 +97,7 @@ final class StoreInfo {
 
     private long failedPartitions() {
         return IntStream.range(0, node.partitioning().partitionCount())
-                .filter(id -> node.failureOf(id) instanceof Failure.PartitionFailed)
+                .filter(id -> node.localFailureOf(id) instanceof Failure.PartitionFailed)
                 .count();
     }
 
@@ -177,7 +177,7 @@ final class StoreInfo {
     }
 
     private String stateOf(int partition) {
-        return switch (node.failureOf(partition)) {
+        return switch (node.localFailureOf(partition)) {
             case null -> "";
             case Failure.PartitionLoading _ -> ",state=loading";
             case Failure.PartitionFailed(_, String reason) -> ",state=failed,reason=" + reason;

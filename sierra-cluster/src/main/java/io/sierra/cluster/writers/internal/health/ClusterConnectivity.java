@@ -7,6 +7,7 @@ import io.sierra.cluster.subscription.Connectivity;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 
 /** Reports whether this node is in contact with a majority of nodes and with partition leaders. */
@@ -19,12 +20,17 @@ public final class ClusterConnectivity implements Connectivity {
     /** Supplies the indexes of the nodes that hold replicas. */
     private final Supplier<Set<Integer>> nodes;
 
+    /** Tests whether a node has reported that its replica of a partition cannot store entries. */
+    private final BiPredicate<Integer, Integer> isOffline;
+
     public ClusterConnectivity(
             int ownNode,
             KnownPartitions known,
             HeartbeatMonitor heartbeats,
             Supplier<Set<Integer>> nodes,
+            BiPredicate<Integer, Integer> isOffline,
             Duration timeout) {
+        this.isOffline = isOffline;
         this.ownNode = ownNode;
         this.known = known;
         this.heartbeats = heartbeats;
@@ -67,8 +73,12 @@ public final class ClusterConnectivity implements Connectivity {
      */
     private boolean mayHaveLeader(int partitionId) {
         List<Member> voters = known.viewOf(partitionId).voters();
-        long ended = voters.stream().filter(voter -> heartbeats.hasEnded(voter.node())).count();
-        return voters.isEmpty() || 2 * (voters.size() - ended) > voters.size();
+        long able = voters.stream().filter(voter -> mayVote(voter.node(), partitionId)).count();
+        return voters.isEmpty() || 2 * able > voters.size();
+    }
+
+    private boolean mayVote(int node, int partitionId) {
+        return !heartbeats.hasEnded(node) && !(hears(node) && isOffline.test(node, partitionId));
     }
 
     @Override

@@ -72,7 +72,10 @@ public final class ClusterAvailability implements Availability {
                 new CatchUpTracker(
                         store.partitioning().partitionCount(),
                         connectivity::hearsLeader,
-                        id -> known.isHere(id) ? known.viewOf(id) : PartitionView.UNKNOWN,
+                        id ->
+                                known.isHere(id) && !known.offline().contains(id)
+                                        ? known.viewOf(id)
+                                        : PartitionView.UNKNOWN,
                         readIndex::find,
                         nanoClock);
     }

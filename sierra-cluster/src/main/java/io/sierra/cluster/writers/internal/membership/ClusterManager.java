@@ -160,6 +160,7 @@ public final class ClusterManager {
             AppendRouter router,
             VisibilityWaiter visibility,
             ReadIndexClient readIndex,
+            OfflineReplicaPoller offlineReplicas,
             ClusterErasureReporter erasures,
             ClusterAvailability availability,
             HeartbeatMonitor heartbeats,
@@ -451,6 +452,7 @@ public final class ClusterManager {
             components.router.onTick(now);
             components.visibility.onTick(now);
             components.readIndex.onTick(now);
+            components.offlineReplicas.onTick();
             sendPeriodicMessages(now);
             ticks++;
             if (ticks % TICKS_PER_REVIEW == 0) {
@@ -511,10 +513,12 @@ public final class ClusterManager {
                 now,
                 partitions.voters(),
                 components.availability.hearsAllLeaders()
+                        && offline.isEmpty()
                         && !replicas.isAnyStalled(NodeHealthMonitor.STALL_TIMEOUT),
                 replicas.isOverloaded());
 
-        boolean isSteady = !partitions.scanIfChanged(now);
+        boolean isPolling = components.offlineReplicas.review(now, nodes.running());
+        boolean isSteady = !partitions.scanIfChanged(now) && !isPolling;
         components.quorums.onTick(now);
         offline = offlinePartitions();
         processes.contested().forEach(node -> link(node, /* renewed= */ 0));

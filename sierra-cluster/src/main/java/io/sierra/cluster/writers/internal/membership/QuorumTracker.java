@@ -75,7 +75,7 @@ public final class QuorumTracker {
             return report == null ? NodeReport.NONE : report;
         }
 
-        boolean isOffline(int node, int partitionId) {
+        public boolean isOffline(int node, int partitionId) {
             return reportOf(node).offline().contains(partitionId);
         }
     }

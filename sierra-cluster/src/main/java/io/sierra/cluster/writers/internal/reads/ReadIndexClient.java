@@ -36,6 +36,19 @@ public final class ReadIndexClient {
     private final AtomicLong lastNumber;
     private final Map<Long, PendingRequest> requests = new ConcurrentHashMap<>();
 
+    /** A poll has this number minus its partition id. All other requests have higher numbers. */
+    private final long pollNumber;
+
+    /** Set before messages arrive. */
+    private PollReceiver pollReceiver = (_, _, _) -> {};
+
+    /** Receives the responses to {@link #poll}. */
+    @FunctionalInterface
+    public interface PollReceiver {
+        /** Receives the committed end, or {@link Replicas#NO_END} if the node is not the leader. */
+        void onEnd(int node, int partitionId, long end);
+    }
+
     /**
      * A request whose callback has not been called yet.
      *
@@ -83,6 +96,16 @@ public final class ReadIndexClient {
         this.timeoutNanos = timeout.toNanos();
         this.nanoClock = nanoClock;
         this.lastNumber = new AtomicLong(firstNumber);
+        this.pollNumber = firstNumber;
+    }
+
+    public void onPolled(PollReceiver receiver) {
+        pollReceiver = receiver;
+    }
+
+    /** Sends one request to a node that may be the leader, without retries. */
+    public void poll(int node, int partitionId) {
+        send(node, partitionId, pollNumber - partitionId);
     }
 
     /** Requests the latest end, and calls the receiver once local readers can see up to it. */
@@ -121,19 +144,23 @@ public final class ReadIndexClient {
         if (leader == ownNode) {
             replicas.findEnd(request.partitionId, end -> onEnd(request.number, end));
         } else if (leader != PartitionTable.NOBODY) {
-            sender.send(
-                    leader,
-                    ByteBuffer.allocate(1 + Integer.BYTES + Long.BYTES)
-                            .put(MessageKinds.FIND_END)
-                            .putInt(request.partitionId)
-                            .putLong(request.number)
-                            .array());
+            send(leader, request.partitionId, request.number);
         }
+    }
+
+    private void send(int node, int partitionId, long number) {
+        sender.send(
+                node,
+                ByteBuffer.allocate(1 + Integer.BYTES + Long.BYTES)
+                        .put(MessageKinds.FIND_END)
+                        .putInt(partitionId)
+                        .putLong(number)
+                        .array());
     }
 
     public void onMessage(int node, ByteBuffer message) {
         if (message.get() == MessageKinds.END) {
-            onEnd(message.getLong(), message.getLong());
+            onResponse(node, message.getLong(), message.getLong());
             return;
         }
         int partitionId = message.getInt();
@@ -148,6 +175,15 @@ public final class ReadIndexClient {
                                         .putLong(number)
                                         .putLong(end)
                                         .array()));
+    }
+
+    private void onResponse(int node, long number, long end) {
+        long polledId = pollNumber - number;
+        if (polledId >= 0 && polledId < known.partitionCount()) {
+            pollReceiver.onEnd(node, (int) polledId, end);
+        } else {
+            onEnd(number, end);
+        }
     }
 
     /** Handles a response. If the responder is not the leader, a later tick retries. */

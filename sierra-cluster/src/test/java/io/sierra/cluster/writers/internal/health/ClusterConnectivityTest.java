@@ -27,6 +27,7 @@ final class ClusterConnectivityTest {
                     new KnownPartitions(member(OWN), table, 2),
                     heartbeats,
                     () -> Set.of(0, 1, 2, 3, 4),
+                    (_, _) -> false,
                     Duration.ofSeconds(10));
 
     ClusterConnectivityTest() {

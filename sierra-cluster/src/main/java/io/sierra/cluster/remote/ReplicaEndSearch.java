@@ -1,0 +1,48 @@
+package io.sierra.cluster.remote;
+
+import io.sierra.protocol.internal.Internal;
+import io.sierra.storage.read.ScanRange;
+import java.io.IOException;
+
+/**
+ * Finds the committed end of another node's replica without a leader. Every release rejects a read
+ * whose bound exceeds that end, so the search consists of empty reads. Blocks.
+ */
+@Internal
+public final class ReplicaEndSearch {
+    private final RemotePartitions remote;
+
+    public ReplicaEndSearch(RemotePartitions remote) {
+        this.remote = remote;
+    }
+
+    /**
+     * Raises the known end to a node's end; returns false if the node cannot serve the known end.
+     */
+    public boolean raiseEndFrom(int node, int partitionId) throws IOException {
+        long end = remote.reader().watermark(partitionId);
+        if (!serves(node, partitionId, end)) {
+            return false;
+        }
+        long step = 1;
+        for (; serves(node, partitionId, end + step); step *= 2) {
+            end += step;
+        }
+        for (step /= 2; step > 0; step /= 2) {
+            if (serves(node, partitionId, end + step)) {
+                end += step;
+            }
+        }
+        remote.onEnd(partitionId, end);
+        return serves(node, partitionId, end); // an outage would have ended the search early
+    }
+
+    private boolean serves(int node, int partitionId, long end) throws IOException {
+        ReadRequest request =
+                new ReadRequest.PartitionEvents(
+                        new ReadRequest.PartitionBound(partitionId, end),
+                        ScanRange.ascending(end, end),
+                        /* count= */ 1);
+        return remote.client().ask(node, request) instanceof ReadResponse.Found;
+    }
+}

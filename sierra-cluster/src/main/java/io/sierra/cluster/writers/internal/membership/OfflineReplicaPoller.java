@@ -1,0 +1,144 @@
+package io.sierra.cluster.writers.internal.membership;
+
+import io.sierra.cluster.remote.KnownPartitions;
+import io.sierra.cluster.remote.OfflineReplicas;
+import io.sierra.cluster.remote.OfflineReplicas.Route;
+import io.sierra.cluster.remote.RemotePartitions;
+import io.sierra.cluster.remote.ReplicaEndSearch;
+import io.sierra.cluster.replica.PartitionTable;
+import io.sierra.cluster.replica.Replicas;
+import io.sierra.cluster.writers.internal.reads.ReadIndexClient;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntConsumer;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Polls other nodes for the leader and the end of each partition whose local replica is offline,
+ * because voters receive no metadata. Uses only requests that older releases understand. Confined
+ * to the {@link ClusterThread}, except for the responses.
+ */
+public final class OfflineReplicaPoller {
+    private static final Logger LOG = LoggerFactory.getLogger(OfflineReplicaPoller.class);
+
+    /** With more offline replicas than this, their leaders are polled only at each review. */
+    private static final int MAX_POLLS_PER_TICK = 32;
+
+    private final int ownNode;
+    private final int partitionCount;
+    private final RemotePartitions remote;
+    private final KnownPartitions known;
+    private final OfflineReplicas offline;
+    private final ReadIndexClient readIndex;
+    private final IntConsumer onRouteChanged;
+    private final LongSupplier nanoClock;
+    private final Set<Integer> runningSearches = ConcurrentHashMap.newKeySet();
+
+    /** The routes of the polled partitions at the last review. */
+    private final Map<Integer, Route> routes = new TreeMap<>();
+
+    public OfflineReplicaPoller(
+            int ownNode,
+            int partitionCount,
+            RemotePartitions remote,
+            ReadIndexClient readIndex,
+            IntConsumer onRouteChanged,
+            LongSupplier nanoClock) {
+        this.ownNode = ownNode;
+        this.partitionCount = partitionCount;
+        this.remote = remote;
+        this.known = remote.known();
+        this.offline = known.offline();
+        this.readIndex = readIndex;
+        this.onRouteChanged = onRouteChanged;
+        this.nanoClock = nanoClock;
+        readIndex.onPolled(this::onResponse);
+    }
+
+    /** Polls the known leaders, so that subscribers receive new events promptly. */
+    void onTick() {
+        if (routes.size() <= MAX_POLLS_PER_TICK) {
+            routes.keySet().forEach(this::pollLeader);
+        }
+    }
+
+    /** Finds and polls the offline replicas; returns true if there are any, or have just been. */
+    boolean review(long nowNanos, QuorumTracker.Members members) {
+        boolean wasPolling = !routes.isEmpty();
+        for (int id = 0; id < partitionCount; id++) {
+            if (offline.review(id, known.isKnown(id), nowNanos)) {
+                poll(id, members);
+                Route route = known.routeOf(id);
+                if (routes.put(id, route) != route) {
+                    onRouteChanged.accept(id);
+                }
+            } else if (wasPolling && routes.remove(id) != null) {
+                onRouteChanged.accept(id);
+            }
+        }
+        return wasPolling || !routes.isEmpty();
+    }
+
+    private boolean pollLeader(int partitionId) {
+        int leader = known.polledLeaderOf(partitionId);
+        if (leader == PartitionTable.NOBODY) {
+            return false;
+        }
+        readIndex.poll(leader, partitionId);
+        return true;
+    }
+
+    private void poll(int partitionId, QuorumTracker.Members members) {
+        if (known.isReported(partitionId) || pollLeader(partitionId)) {
+            return;
+        }
+        List<Integer> others =
+                members.byNode().keySet().stream().filter(node -> node != ownNode).toList();
+        others.forEach(node -> readIndex.poll(node, partitionId));
+        List<Integer> voters =
+                others.stream().filter(node -> isVoter(node, partitionId, members)).toList();
+        if (!voters.isEmpty() && runningSearches.add(partitionId)) {
+            Thread.startVirtualThread(() -> searchEnd(partitionId, voters));
+        }
+    }
+
+    /** Excludes a node with a new disk, on which the partition would appear to be empty. */
+    private boolean isVoter(int node, int partitionId, QuorumTracker.Members members) {
+        return members.reportOf(node).withoutQuorum().containsKey(partitionId)
+                || known.viewOf(partitionId).voters().stream()
+                        .anyMatch(voter -> voter.node() == node && members.isRunning(voter));
+    }
+
+    private void searchEnd(int partitionId, List<Integer> voters) {
+        try {
+            ReplicaEndSearch search = new ReplicaEndSearch(remote);
+            List<Integer> sources = new ArrayList<>();
+            for (int node : voters) {
+                if (search.raiseEndFrom(node, partitionId)) {
+                    sources.add(node);
+                }
+            }
+            offline.onSources(partitionId, sources, nanoClock.getAsLong());
+        } catch (IOException e) {
+            LOG.debug("cannot find the end of partition {}: {}", partitionId, e.toString());
+        } finally {
+            runningSearches.remove(partitionId);
+        }
+    }
+
+    private void onResponse(int node, int partitionId, long end) {
+        if (end == Replicas.NO_END) {
+            offline.onFollower(partitionId, node);
+        } else {
+            remote.onEnd(partitionId, end);
+            offline.onLeader(partitionId, node, nanoClock.getAsLong());
+        }
+    }
+}
