@@ -19,8 +19,8 @@ import java.util.stream.Stream;
  * runs them against the current build. Omits the sources that use an internal package.
  */
 public final class PreviousReleaseSuite {
-    /** The commit of release 0.7.0. */
-    private static final String RELEASE = "a6881184";
+    /** The commit of release 0.8.0. */
+    private static final String RELEASE = "07b8c5e7";
 
     private static final Pattern USES_INTERNALS =
             Pattern.compile("io\\.sierra\\.[a-z.]*\\binternal\\b");

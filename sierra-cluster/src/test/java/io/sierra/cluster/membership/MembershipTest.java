@@ -121,10 +121,10 @@ final class MembershipTest {
     @Test
     void onHello_withoutCommonProtocolVersion_isRejected() {
         Membership membership = node(THREE, OF_THREE);
-        assertThat(membership.onHello(1, 1, with(Resize.NONE, new Protocol(13, 12))))
+        assertThat(membership.onHello(1, 1, with(Resize.NONE, new Protocol(14, 13))))
                 .isEqualTo(
                         "no common cluster protocol: the other node runs version 9.9 with"
-                                + " protocols 12 to 13, but this node supports protocols 1 to 11."
+                                + " protocols 13 to 14, but this node supports protocols 1 to 12."
                                 + " Upgrade the older node to an intermediate release first");
         assertThat(membership.isMember(1)).isFalse();
 
