@@ -1,5 +1,6 @@
 package io.sierra.storage.repair;
 
+import io.sierra.storage.Features;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.log.LogWalk;
@@ -20,9 +21,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.LongConsumer;
 
-/** Restores the position of each intact partition in the checkpoints that mark it as offline. */
+/**
+ * Restores the position of each intact partition in the checkpoints that mark it as offline. On a
+ * single server, that is the end of the log. A replica needs a {@link ReplicaPositionFinder}.
+ */
 final class CheckpointPatcher implements LogWalk.Listener {
     private final List<Integer> partitionIds;
     private final LogWalk walk;
@@ -30,12 +35,27 @@ final class CheckpointPatcher implements LogWalk.Listener {
     /** Partitions that are really corrupt, whose later log positions are unknown. */
     private final Set<Integer> marked = new HashSet<>();
 
-    private final Map<SegmentId, SegmentPatch> patches = new HashMap<>();
+    /** By partition id; empty on a single server. */
+    private final Map<Integer, ReplicaPositionFinder> replicas = new HashMap<>();
+
+    private final List<MarkedCheckpoint> checkpoints = new ArrayList<>();
+
+    /** A checkpoint frame, and the log ends of its marked partitions that are intact so far. */
+    private record MarkedCheckpoint(
+            FrameStamp stamp,
+            List<Position> positions,
+            long carriedBytes,
+            int lengthBytes,
+            int storedBytes,
+            Map<Integer, Position> logEnds) {}
 
     /** Scans a bucket in {@code view}, which must already include all other patches. */
     CheckpointPatcher(StoreFiles view, int bucketId, LongConsumer bytesRead) throws IOException {
         partitionIds = view.partitionIds(bucketId);
         walk = new LogWalk(partitionIds, this);
+        if (view.meta().features().contains(Features.REPLICAS)) {
+            partitionIds.forEach(id -> replicas.put(id, new ReplicaPositionFinder(id, walk)));
+        }
         for (SegmentFile segment : view.segments(bucketId)) {
             if (segment.hasFrames()) {
                 try (FrameWalk frames = view.walk(segment, bytesRead)) {
@@ -52,57 +72,109 @@ final class CheckpointPatcher implements LogWalk.Listener {
         if (frame.kind() != FrameKind.CHECKPOINT) {
             return;
         }
-        List<Position> positions = new ArrayList<>();
-        List<Integer> repaired = new ArrayList<>();
-        for (Position position : frame.checkpoint()) {
+        List<Position> positions = frame.checkpoint();
+        Map<Integer, Position> logEnds = new HashMap<>();
+        for (Position position : positions) {
             int id = position.partitionId();
-            boolean isRepaired = position.damaged() && isWhole(id);
-            positions.add(isRepaired ? walk.positionOf(id) : position);
-            if (isRepaired) {
-                repaired.add(id);
+            if (position.damaged() && isWhole(id)) {
+                logEnds.put(id, walk.positionOf(id));
+                ReplicaPositionFinder replica = replicas.get(id);
+                if (replica != null) {
+                    replica.onMark(frame.segment(), position);
+                }
             } else if (position.damaged()) {
                 marked.add(id);
             }
         }
-        if (!repaired.isEmpty()) {
+        if (!logEnds.isEmpty()) {
             FrameStamp stamp =
                     new FrameStamp(
                             frame.segment(),
                             frame.fileOffset(),
                             frame.durableEnd(),
                             frame.watermark());
-            ByteBuffer bytes =
-                    ByteBuffer.allocate(frame.storedBytes()).order(ByteOrder.LITTLE_ENDIAN);
-            new FrameEncoder()
-                    .encodeCheckpoint(
-                            bytes,
+            checkpoints.add(
+                    new MarkedCheckpoint(
                             stamp,
                             positions,
                             frame.carriedBytes(),
-                            (int) frame.lengthBytes());
-            String source =
-                    "the log (checkpoint frame rewritten to clear the offline state of partitions "
-                            + repaired
-                            + ")";
-            patches.put(
-                    frame.segment(),
-                    SegmentPatch.of(
-                            bytes, frame.fileOffset(), new SegmentPatch.Source.Copy(source)));
+                            (int) frame.lengthBytes(),
+                            frame.storedBytes(),
+                            logEnds));
         }
+    }
+
+    @Override
+    public void onEntry(FrameReader entry) {
+        ReplicaPositionFinder replica = replicas.get(entry.partitionId());
+        if (replica != null) {
+            replica.onEntry(entry);
+        }
+    }
+
+    /** Returns the rewritten checkpoints by segment. */
+    Map<SegmentId, SegmentPatch> patches() {
+        Set<Integer> intact = Set.copyOf(intactPartitions());
+        Map<SegmentId, SegmentPatch> patches = new HashMap<>();
+        for (MarkedCheckpoint checkpoint : checkpoints) {
+            SegmentId segment = checkpoint.stamp.segment();
+            Map<Integer, Position> restored = new TreeMap<>();
+            checkpoint.logEnds.forEach((id, end) -> {
+                ReplicaPositionFinder replica = replicas.get(id);
+                if (replica == null) {
+                    restored.put(id, end);
+                } else if (intact.contains(id)) {
+                    restored.put(id, replica.positionIn(segment));
+                }
+            });
+            if (!restored.isEmpty()) {
+                patches.put(segment, rewrite(checkpoint, restored));
+            }
+        }
+        return patches;
+    }
+
+    private static SegmentPatch rewrite(
+            MarkedCheckpoint checkpoint, Map<Integer, Position> restored) {
+        List<Position> positions =
+                checkpoint.positions.stream()
+                        .map(old -> restored.getOrDefault(old.partitionId(), old))
+                        .toList();
+        ByteBuffer bytes =
+                ByteBuffer.allocate(checkpoint.storedBytes).order(ByteOrder.LITTLE_ENDIAN);
+        new FrameEncoder()
+                .encodeCheckpoint(
+                        bytes,
+                        checkpoint.stamp,
+                        positions,
+                        checkpoint.carriedBytes,
+                        checkpoint.lengthBytes);
+        String source =
+                "the log (checkpoint frame rewritten to clear the offline state of partitions "
+                        + restored.keySet()
+                        + ")";
+        return SegmentPatch.of(
+                bytes, checkpoint.stamp.fileOffset(), new SegmentPatch.Source.Copy(source));
+    }
+
+    /** Returns the partitions that can be online after the patches. */
+    List<Integer> intactPartitions() {
+        return partitionIds.stream().filter(id -> isWhole(id) && hasPositions(id)).toList();
+    }
+
+    /** Returns the partitions that stay offline because no position is safe. */
+    List<Integer> partitionsWithoutPosition() {
+        return partitionIds.stream().filter(id -> !hasPositions(id)).toList();
+    }
+
+    private boolean hasPositions(int partitionId) {
+        ReplicaPositionFinder replica = replicas.get(partitionId);
+        return replica == null || replica.hasAllPositions();
     }
 
     private boolean isWhole(int partitionId) {
         return partitionIds.contains(partitionId)
                 && !marked.contains(partitionId)
                 && walk.isWhole(partitionId);
-    }
-
-    /** Returns the rewritten checkpoints by segment. */
-    Map<SegmentId, SegmentPatch> patches() {
-        return patches;
-    }
-
-    List<Integer> intactPartitions() {
-        return partitionIds.stream().filter(this::isWhole).toList();
     }
 }

@@ -135,10 +135,11 @@ public final class RepairPlanner {
             affected.addAll(acceptLosses(bucketId, acceptedAt.get()));
         }
         CheckpointPatcher checkpoints = new CheckpointPatcher(view, bucketId, bytesRead);
+        checkpoints.partitionsWithoutPosition().forEach(this::reportUnknownCommit);
+        Map<SegmentId, SegmentPatch> rewritten = checkpoints.patches();
         for (SegmentFile segment : view.segments(bucketId)) {
-
             String path = segment.id().dataFile();
-            SegmentPatch checkpoint = checkpoints.patches().get(segment.id());
+            SegmentPatch checkpoint = rewritten.get(segment.id());
             if (checkpoint != null) {
                 patched.add(path, checkpoint);
             }
@@ -160,6 +161,15 @@ public final class RepairPlanner {
         if (!affected.isEmpty()) {
             unfinished.put(bucketId, affected);
         }
+    }
+
+    private void reportUnknownCommit(int partitionId) {
+        problems.add(
+                "partition "
+                        + partitionId
+                        + " stays offline: this replica cannot determine whether its last entries"
+                        + " are committed. If the other replicas are intact, replace this node."
+                        + " Otherwise, save the events with sierradb dump --for-import");
     }
 
     private void addPatches(SegmentId segment, List<SegmentPatch> patches, Set<Integer> affected) {

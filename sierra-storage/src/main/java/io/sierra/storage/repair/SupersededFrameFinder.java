@@ -44,6 +44,9 @@ final class SupersededFrameFinder {
     /** The total size of the corrupt ranges so far that may hide entries of any partition. */
     private long hiddenBytes;
 
+    /** The exclusive end offset of the frames that were carried over to the current segment. */
+    private long carriedEnd;
+
     /**
      * A log entry with a readable header.
      *
@@ -77,6 +80,7 @@ final class SupersededFrameFinder {
             }
         }
         for (Log log : logs.values()) {
+            log.endCarryOver();
             log.settleFirst(log.pending.size());
         }
     }
@@ -103,6 +107,7 @@ final class SupersededFrameFinder {
                 log.onEntry(frame, /* isCorrupt= */ damage != null);
             }
         } else if (frame.kind() == FrameKind.CHECKPOINT) {
+            carriedEnd = frame.fileOffset() + frame.storedBytes() + frame.carriedBytes();
             for (Position position : frame.checkpoint()) {
                 Log log = logs.get(position.partitionId());
                 if (log != null) {
@@ -120,6 +125,7 @@ final class SupersededFrameFinder {
     }
 
     private void hide(long lengthBytes) {
+        logs.values().forEach(Log::endCarryOver);
         hiddenBytes += lengthBytes;
         logs.values().forEach(log -> log.damages++);
     }
@@ -224,11 +230,18 @@ final class SupersededFrameFinder {
 
         long watermark;
 
+        /** The entries that were carried over after an offline mark, and are not yet applied. */
+        final List<Frame> carried = new ArrayList<>();
+
+        boolean isMarked;
+
+        /** The last entry since a checkpoint with a position, committed or not. */
+        @Nullable Frame newest;
+
         void onEntry(FrameReader entry, boolean isCorrupt) throws IOException {
             int before = damages;
             damages += isCorrupt ? 1 : 0;
-            List<Frame> replaced = truncate(entry.logIndex());
-            pending.add(
+            Frame frame =
                     new Frame(
                             entry.partitionId(),
                             entry.segment(),
@@ -238,18 +251,55 @@ final class SupersededFrameFinder {
                             isCorrupt ? null : entry.digest(),
                             hiddenBytes,
                             before,
-                            replaced));
-            onWatermark(entry.watermark());
+                            new ArrayList<>());
+            if (isMarked && entry.fileOffset() < carriedEnd) {
+                carried.add(frame);
+            } else {
+                endCarryOver();
+                append(frame);
+                onWatermark(entry.watermark());
+            }
+        }
+
+        void append(Frame frame) {
+            frame.replaced.addAll(truncate(frame.place.logIndex()));
+            pending.add(frame);
+            newest = frame;
+        }
+
+        /**
+         * Applies the carried entries, unless they would truncate the log. Startup stops reading a
+         * log at its first loss, so an offline partition may carry only the entries before it.
+         */
+        void endCarryOver() {
+            if (!carried.isEmpty() && mayContinueAfter(carried.getLast())) {
+                carried.forEach(SupersededFrameFinder.this::discard);
+            } else {
+                carried.forEach(this::append);
+            }
+            carried.clear();
+            isMarked = false;
+        }
+
+        boolean mayContinueAfter(Frame copy) {
+            if (newest == null) {
+                return false;
+            }
+            long laterEntries = newest.place.lastLogIndex() - copy.place.lastLogIndex();
+            return laterEntries > 0 || (laterEntries == 0 && newest.hiddenBytes < hiddenBytes);
         }
 
         void onCheckpoint(Position end) throws IOException {
+            endCarryOver();
             if (end.damaged()) {
+                isMarked = true;
                 damages++;
                 return;
             }
             long index = end.lastLogIndex() + 1;
             long sequence = end.nextSequence();
             var _ = truncate(index);
+            newest = null;
             settle(
                     pending,
                     new Place(index, index, end.lastTerm(), sequence, sequence, end.digest()),

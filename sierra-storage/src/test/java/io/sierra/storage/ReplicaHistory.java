@@ -1,0 +1,135 @@
+package io.sierra.storage;
+
+import static io.sierra.storage.DeletionFixture.KEY;
+import static io.sierra.storage.DeletionFixture.OPTIONS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.segment.EncodedEntry;
+import io.sierra.storage.segment.FrameKind;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Builds a replica with replaced and carried entries. In a history, a letter appends an entry, a
+ * dot commits, and a bar starts a segment. The final log is {@code abcde}; a deposed leader wrote
+ * {@code xyz} after {@code a}. A mask corrupts the header ({@code H}) or the body ({@code B}) of
+ * the entries and checkpoints after {@code a}, in file order. A digit appends the empty first entry
+ * of a term, and a caret records a vote.
+ */
+final class ReplicaHistory {
+    private static final Map<Character, EncodedEntry> ENTRIES = new HashMap<>();
+
+    static {
+        try {
+            createEntries();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private ReplicaHistory() {}
+
+    private static void createEntries() throws IOException {
+        lead("", "axyz", 2);
+        lead("a", "bc", 3);
+        lead("abc", "de", 4);
+        lead("abc", "1f", 4);
+        lead("abc1", "2g", 5);
+        lead("ab", "3h", 4);
+    }
+
+    private static void lead(String history, String names, long term) throws IOException {
+        try (EventStore store = EventStore.openReplica(new MemoryDevice(), OPTIONS)) {
+            BucketStore leader = store.bucket(0);
+            play(leader, history + ".");
+            List<EncodedEntry> entries = new ArrayList<>();
+            leader.onAppended(entries::add);
+            for (int i = 0; i < names.length(); i++) {
+                if (Character.isDigit(names.charAt(i))) {
+                    ENTRIES.put(
+                            names.charAt(i),
+                            Objects.requireNonNull(
+                                    leader.replicatedLogs()
+                                            .add(0, FrameKind.TERM_START, term, new byte[0])));
+                    continue;
+                }
+                var event = TestEventFactory.event(names.substring(i, i + 1), "payload");
+                assertThat(leader.stage(KEY, List.of(event), term, 0))
+                        .isInstanceOf(AppendResult.Appended.class);
+                ENTRIES.put(names.charAt(i), entries.getLast());
+            }
+        }
+    }
+
+    static void play(BucketStore bucket, String history) throws IOException {
+        for (int i = 0; i < history.length(); i++) {
+            switch (history.charAt(i)) {
+                case '.' -> {
+                    bucket.confirm(0, bucket.lastLogIndex(0));
+                    bucket.endBatch();
+                }
+                case '^' -> assertThat(bucket.replicatedLogs().promise(0, 5)).isTrue();
+                case '|' -> {
+                    bucket.endSegmentSoon(bucket.status().segments() - 1);
+                    bucket.runMaintenance();
+                }
+                default -> {
+                    EncodedEntry entry = Objects.requireNonNull(ENTRIES.get(history.charAt(i)));
+                    assertThat(bucket.replicatedLogs().append(entry)).isTrue();
+                    bucket.write();
+                    bucket.sync();
+                    bucket.drainStaged((_, _) -> {});
+                }
+            }
+        }
+    }
+
+    static MemoryDevice replicaAfter(String history) throws IOException {
+        MemoryDevice disk = new MemoryDevice();
+        try (EventStore store = EventStore.openReplica(disk, OPTIONS)) {
+            store.addFeature(Features.REPLICAS);
+            play(store.bucket(0), history);
+        }
+        EventStore.openReplica(disk, OPTIONS).close(); // writes the missing indexes
+        return disk;
+    }
+
+    static void corrupt(MemoryDevice disk, String mask) throws IOException {
+        FrameScanner scanner = new FrameScanner(disk);
+        var marks = ("--" + mask).chars().iterator();
+        for (SegmentId segment : scanner.segments(0)) {
+            for (FrameScanner.Frame frame : scanner.of(segment)) {
+                boolean counts = frame.kind().isLogEntry() || frame.kind() == FrameKind.CHECKPOINT;
+                int mark = counts && marks.hasNext() ? marks.nextInt() : '-';
+                if (mark != '-') {
+                    long offset = frame.start() + (mark == 'B' ? FrameReader.HEADER_BYTES : 20);
+                    var _ = disk.flipBits(segment.dataFile(), offset, 1);
+                }
+            }
+        }
+    }
+
+    static String eventsAfter(MemoryDevice disk, String history) throws IOException {
+        try (EventStore store = EventStore.openReplica(disk, OPTIONS)) {
+            play(store.bucket(0), history);
+            List<String> names = new ArrayList<>();
+            store.scanPartition(
+                    0,
+                    0,
+                    Long.MAX_VALUE,
+                    Long.MAX_VALUE,
+                    event -> names.add(StoredEvent.of(event).streamId()));
+            return String.join("", names);
+        }
+    }
+}
