@@ -34,6 +34,19 @@ complete_rollout() {
     || echo "warning: rollout alerts may keep firing; repeat the script with permission to patch statefulsets/status" >&2
 }
 
+# Waits up to ten minutes. Selects another outdated pod if that pod has an offline replica, and so has to go first.
+await_safe_restart() {
+  # An updated pod is asked if possible, because older versions overlook offline replicas.
+  updated=$(echo "$pods" | awk -v revision="$revision" '$2 == revision { print $1; exit }')
+  verdict=$(kubectl "$@" exec "${updated:-$pod}" -- sierradb cluster status --wait=15 2>/dev/null) && return
+  node=$(echo "$verdict" | sed -n '$s/.*; node \([0-9]*\) itself can be restarted$/\1/p')
+  if echo "$outdated" | grep -q "^$name-$node "; then
+    pod=$name-$node
+  else
+    kubectl "$@" exec "${updated:-$pod}" -- sierradb cluster status --wait
+  fi
+}
+
 report() {
   [ "$1" = "${reported:-}" ] || echo "$1"
   reported=$1
@@ -67,7 +80,7 @@ EOF
   else
     pod=$(echo "$outdated" | awk 'END { print $1 }')
     # A pod is ready before its node has caught up.
-    kubectl "$@" exec "$pod" -- sierradb cluster status --wait
+    await_safe_restart "$@"
     report "replacing $pod"
     evict_pod "$@"
   fi

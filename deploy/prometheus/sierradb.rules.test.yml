@@ -565,6 +565,29 @@ tests:
           - {labels: '{alertname="SierraDBMergesLag"}', value: 1}
           - {labels: '{alertname="SierraDBSlowSyncs"}', value: 1}
 
+  - name: a single server and node b stay corrupt, and node c heals between two scrapes
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_partitions{job="single", instance="a", state="failed"}', values: "0 1x20"}
+      - {series: 'sierradb_partitions{job="shop", instance="b", state="failed"}', values: "0 1x20"}
+      - {series: 'sierradb_cluster_node_index{job="shop", instance="b"}', values: "0x21"}
+      - {series: 'sierradb_healing_problems{job="shop", instance="b"}', values: "0 1x20"}
+      - {series: 'sierradb_healed_segments_total{job="shop", instance="c"}', values: "0 1x20"}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="SierraDBPartitionsFailed", instance="a"}', value: 1}
+          - {labels: '{alertname="SierraDBDamageFound", instance="b"}', value: 1}
+          - {labels: '{alertname="SierraDBDamageFound", instance="c"}', value: 1}
+      - eval_time: 15m
+        expr: count(ALERTS{alertname="SierraDBPartitionsFailed", alertstate="firing", instance="b"})
+        exp_samples: []
+      - eval_time: 16m
+        expr: count(ALERTS{alertname="SierraDBPartitionsFailed", alertstate="firing", instance="b"})
+        exp_samples:
+          - {labels: '{}', value: 1}
+
   - name: a copy starts late, and then fills the disk
     interval: 1m
     input_series:

@@ -56,18 +56,27 @@ groups:
           description: "The disk is full or has failed, or indexes are being rebuilt. The bucket line in INFO persistence gives the reason."
 
       - alert: SierraDBPartitionsFailed
-        expr: sierradb_partitions{state="failed"} > 0
+        expr: sierradb_partitions{state="failed"} > 0 unless ignoring (state) sierradb_cluster_node_index
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions on {{ $labels.instance }} are offline"
           description: "Stored events are corrupt. INFO partitions gives the file and offset. See docs/operate/corruption.md."
 
+      # A cluster node forwards the reads of an offline replica, and gets time to heal it.
+      - alert: SierraDBPartitionsFailed
+        expr: sierradb_partitions{state="failed"} > 0 and ignoring (state) sierradb_cluster_node_index
+        for: 15m
+        labels: {severity: critical, mode: cluster}
+        annotations:
+          summary: "{{ $value }} partitions on {{ $labels.instance }} are offline"
+          description: "The replicas have not healed. Run `sierradb cluster status` for the obstacle and the next step."
+
       - alert: SierraDBDamageFound
-        expr: sierradb_scrub_findings_total > 0
+        expr: sierradb_scrub_findings_total > 0 or sierradb_healed_segments_total > 0 or sierradb_healing_problems > 0
         labels: {severity: warning}
         annotations:
-          summary: "The scrub found {{ $value }} corruptions on {{ $labels.instance }}"
-          description: "The disk may be failing. Check scrub_last_finding in INFO persistence, and see docs/operate/corruption.md."
+          summary: "{{ $labels.instance }} has found or healed {{ $value }} corruptions"
+          description: "The disk may be failing, even if the data has healed. Check the server's log, and see docs/operate/corruption.md."
 
       - alert: SierraDBDiskFillsUp
         expr: >-

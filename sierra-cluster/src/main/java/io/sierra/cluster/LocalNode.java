@@ -521,7 +521,7 @@ public final class LocalNode implements Node {
         @Override
         public void onPartitionFailed(int partitionId) {
             if (known != null) {
-                known.retainEnd(partitionId, reader.watermark(partitionId));
+                known.onOffline(partitionId, reader.watermark(partitionId));
             }
             subscriptions.onBatch(partitioning().bucketOf(partitionId));
         }

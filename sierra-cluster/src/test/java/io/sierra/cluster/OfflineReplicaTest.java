@@ -69,6 +69,7 @@ final class OfflineReplicaTest {
             TestCluster.await(
                     "all partitions are known",
                     () -> IntStream.range(0, 8).allMatch(id -> formerLeader.failureOf(id) == null));
+
             CollectingSubscriber subscriber = CollectingSubscriber.ofAll(formerLeader, 0);
 
             formerLeader.store().reportDamage(partition, "a bad sector");

@@ -27,6 +27,11 @@ public interface Availability {
         return List.of();
     }
 
+    /** Returns the corruption and the offline replicas of all running nodes. */
+    default List<ReplicaProblem> replicaProblems() {
+        return List.of();
+    }
+
     default List<DuplicateProcess> duplicates() {
         return List.of();
     }

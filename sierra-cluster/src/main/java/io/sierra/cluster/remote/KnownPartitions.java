@@ -428,10 +428,16 @@ public final class KnownPartitions {
         return ends.getAndAccumulate(partitionId, end, Math::max) < end;
     }
 
-    /** Keeps an end visible even if healing reopens the local log at an earlier commit index. */
+    /**
+     * Records that a replica is going offline. Its end stays visible, even if healing reopens the
+     * log at an earlier commit index.
+     */
     @Internal
-    public void retainEnd(int partitionId, long end) {
+    public void onOffline(int partitionId, long end) {
         var _ = raiseEnd(partitionId, end);
+        if (table.viewOf(partitionId).leaderChanges() > 0) {
+            offline.onEndKnown(partitionId);
+        }
     }
 
     /** Records metadata from a leader; returns true if the partition's leader changed. */

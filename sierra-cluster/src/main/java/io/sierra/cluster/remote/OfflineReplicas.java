@@ -3,16 +3,19 @@ package io.sierra.cluster.remote;
 import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.concurrent.Published;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Records which offline local replicas have their reads forwarded, and to which nodes. An offline
- * replica is still a voter, so it never counts as moved. Thread-safe.
+ * replica is still a voter, so it never counts as moved. One thread records, and any thread may
+ * query.
  */
 @Internal
 public final class OfflineReplicas {
@@ -22,7 +25,12 @@ public final class OfflineReplicas {
     private static final long LEADER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final IntFunction<@Nullable Failure> storeFailures;
-    private final State[] states;
+
+    /** The partitions that are being polled; usually none. */
+    private final Map<Integer, State> states = new ConcurrentHashMap<>();
+
+    /** The partitions whose end has not been known since startup. */
+    private final Set<Integer> starting = ConcurrentHashMap.newKeySet();
 
     /** Where the reads of a partition go. */
     public enum Route {
@@ -35,21 +43,16 @@ public final class OfflineReplicas {
         FAILED
     }
 
-    private static final class State {
-        /** The route that applies whenever the replica is offline. */
-        @Published volatile Route route = Route.PENDING;
-
-        @Published volatile boolean isTracked;
-        @Published volatile int leader = PartitionTable.NOBODY;
-        @Published volatile List<Integer> sources = List.of();
-        long sourceNanos;
-        long leaderNanos;
+    /** The result of polling, and the time of the last response from an intact replica. */
+    private record State(Route route, int leader, List<Integer> sources, long heardNanos) {
+        State withoutLeader(Route next) {
+            return new State(next, PartitionTable.NOBODY, sources, heardNanos);
+        }
     }
 
     OfflineReplicas(int partitionCount, IntFunction<@Nullable Failure> storeFailures) {
         this.storeFailures = storeFailures;
-        this.states = new State[partitionCount];
-        Arrays.setAll(states, _ -> new State());
+        IntStream.range(0, partitionCount).forEach(starting::add);
     }
 
     /** Returns true if the local replica is corrupt, or its bucket cannot be opened. */
@@ -58,11 +61,17 @@ public final class OfflineReplicas {
     }
 
     Route routeOf(int partitionId) {
-        State state = states[partitionId];
-        Route route = state.route;
-        // A healed replica publishes its state only after the store has cleared the failure.
-        boolean isReturning = state.isTracked && route == Route.FORWARDED;
-        return isReturning || contains(partitionId) ? route : Route.ONLINE;
+        State state = states.get(partitionId);
+        if (state != null) {
+            // A healed replica publishes its state only after the store has cleared the failure.
+            return state.route == Route.FORWARDED || contains(partitionId)
+                    ? state.route
+                    : Route.ONLINE;
+        }
+        if (!contains(partitionId)) {
+            return Route.ONLINE;
+        }
+        return starting.contains(partitionId) ? Route.PENDING : Route.FORWARDED;
     }
 
     /**
@@ -70,60 +79,62 @@ public final class OfflineReplicas {
      *
      * @param isKnown see {@link KnownPartitions#isKnown}
      */
-    public synchronized boolean review(int partitionId, boolean isKnown, long nowNanos) {
-        State state = states[partitionId];
+    public boolean review(int partitionId, boolean isKnown, long nowNanos) {
         if (isKnown && storeFailures.apply(partitionId) == null) {
-            state.isTracked = false;
-            state.route = Route.FORWARDED;
-            state.leader = PartitionTable.NOBODY;
-            state.sources = List.of();
-        } else if (state.isTracked) {
-            if (nowNanos - state.leaderNanos >= LEADER_TIMEOUT_NANOS) {
-                state.leader = PartitionTable.NOBODY;
-            }
-            if (nowNanos - state.sourceNanos >= SOURCE_TIMEOUT_NANOS) {
-                state.route = Route.FAILED;
-            }
-        } else if (contains(partitionId)) {
-            state.isTracked = true;
-            state.sourceNanos = nowNanos;
+            starting.remove(partitionId);
+            states.remove(partitionId);
+            return false;
         }
-        return state.isTracked;
+        State state = states.get(partitionId);
+        if (state == null) {
+            Route route = routeOf(partitionId);
+            if (route == Route.ONLINE) {
+                return false;
+            }
+            states.put(partitionId, new State(route, PartitionTable.NOBODY, List.of(), nowNanos));
+        } else if (nowNanos - state.heardNanos >= SOURCE_TIMEOUT_NANOS) {
+            states.put(partitionId, state.withoutLeader(Route.FAILED));
+        } else if (nowNanos - state.heardNanos >= LEADER_TIMEOUT_NANOS) {
+            states.put(partitionId, state.withoutLeader(state.route));
+        }
+        return true;
+    }
+
+    /** Records that the replica was online, possibly only since the last review. Thread-safe. */
+    void onEndKnown(int partitionId) {
+        starting.remove(partitionId);
     }
 
     /** Records the nodes with intact replicas. Call after recording the end that they reported. */
-    public synchronized void onSources(int partitionId, List<Integer> nodes, long nowNanos) {
-        State state = states[partitionId];
-        if (state.isTracked && !nodes.isEmpty()) {
-            state.sources = List.copyOf(nodes);
-            state.sourceNanos = nowNanos;
-            state.route = Route.FORWARDED;
+    public void onSources(int partitionId, List<Integer> nodes, long nowNanos) {
+        if (!nodes.isEmpty()) {
+            states.replace(
+                    partitionId,
+                    new State(
+                            Route.FORWARDED, leaderOf(partitionId), List.copyOf(nodes), nowNanos));
         }
     }
 
     /** Records that a node has confirmed its leadership. Call after recording its end. */
-    public synchronized void onLeader(int partitionId, int node, long nowNanos) {
-        State state = states[partitionId];
-        if (state.isTracked) {
-            state.leader = node;
-            state.leaderNanos = nowNanos;
-            onSources(partitionId, List.of(node), nowNanos);
-        }
+    public void onLeader(int partitionId, int node, long nowNanos) {
+        states.replace(partitionId, new State(Route.FORWARDED, node, List.of(node), nowNanos));
     }
 
     /** Records that a node does not lead a partition. */
-    public synchronized void onFollower(int partitionId, int node) {
-        if (states[partitionId].leader == node) {
-            states[partitionId].leader = PartitionTable.NOBODY;
-        }
+    public void onFollower(int partitionId, int node) {
+        states.computeIfPresent(
+                partitionId,
+                (_, state) -> state.leader == node ? state.withoutLeader(state.route) : state);
     }
 
     /** Returns the leader that polling has found, or {@link PartitionTable#NOBODY}. */
     int leaderOf(int partitionId) {
-        return states[partitionId].leader;
+        State state = states.get(partitionId);
+        return state == null ? PartitionTable.NOBODY : state.leader;
     }
 
     List<Integer> sourcesOf(int partitionId) {
-        return states[partitionId].sources;
+        State state = states.get(partitionId);
+        return state == null ? List.of() : state.sources;
     }
 }

@@ -321,7 +321,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                 remote,
                 readIndex,
                 id -> onVisible(partitioning.bucketOf(id)),
-                runtime.nanoClock());
+                runtime);
     }
 
     private void sendHeartbeat(int node) {

@@ -50,9 +50,10 @@ final class LocalErasureReporter {
         return switch (store.failureOf(partitionId)) {
             case null -> null;
             case Failure.PartitionFailed(_, String reason) ->
-                    "partition %d is offline: %s. Run `sierradb verify` to list the lost events,"
+                    "partition %d is offline: %s. In a cluster, `sierradb cluster status` gives the next step."
                                     .formatted(partitionId, reason)
-                            + " and see docs/operate/corruption.md to recover them";
+                            + " Otherwise, run `sierradb verify` to list the lost events, and see"
+                            + " docs/operate/corruption.md";
             default -> "partition %d is not available yet".formatted(partitionId);
         };
     }

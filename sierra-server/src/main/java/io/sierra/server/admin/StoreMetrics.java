@@ -14,6 +14,7 @@ import io.sierra.storage.backup.internal.BackupTimes;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.internal.CompressionStatus;
+import io.sierra.storage.internal.HealingStatus;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -50,6 +51,7 @@ final class StoreMetrics {
         disk(out, status);
         indexes(out, status);
         scrub(out, node.scrubStatus());
+        healing(out, node.healingStatus());
         backup(out, status);
         erasures(out, node);
         compression(out, node.compressionStatus());
@@ -266,6 +268,17 @@ final class StoreMetrics {
                 "index_failing",
                 "1 while an index cannot be written, otherwise 0.",
                 indexes.lastError().isEmpty() ? 0 : 1);
+    }
+
+    private static void healing(MetricFamilyBuilder out, HealingStatus healing) {
+        out.counter(
+                "healed_segments",
+                "Number of corrupt segments that this node has healed.",
+                healing.healedSegments());
+        out.gauge(
+                "healing_problems",
+                "Number of confirmed corruptions on this node that are not healed yet.",
+                healing.problems().size());
     }
 
     private static void scrub(MetricFamilyBuilder out, ScrubStatus scrub) {

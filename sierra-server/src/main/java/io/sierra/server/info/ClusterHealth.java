@@ -6,6 +6,7 @@ import io.sierra.cluster.ClusterStatus.Partition;
 import io.sierra.cluster.membership.Hello;
 import io.sierra.server.info.internal.ClusterNodes;
 import io.sierra.server.info.internal.QuorumReport;
+import io.sierra.server.info.internal.ReplicaProblems;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +31,7 @@ public record ClusterHealth(ClusterStatus status) {
     }
 
     /** Returns the value of INFO's {@code cluster_state}. */
-    String state(QuorumReport quorums) {
+    String state(QuorumReport quorums, ReplicaProblems problems) {
         if (!status.waitsFor().isEmpty()) {
             return "waiting";
         }
@@ -38,7 +39,9 @@ public record ClusterHealth(ClusterStatus status) {
             return "incomplete";
         }
         boolean isHealthy =
-                status.conflicts().isEmpty() && status.nodes().stream().allMatch(Member::takesPart);
+                status.conflicts().isEmpty()
+                        && !problems.hasCorruptReplica()
+                        && status.nodes().stream().allMatch(Member::takesPart);
         return isHealthy ? "ok" : "degraded";
     }
 

@@ -10,6 +10,7 @@ import io.sierra.cluster.internal.DuplicateProcess;
 import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.server.info.internal.CopyStatus;
 import io.sierra.server.info.internal.QuorumReport;
+import io.sierra.server.info.internal.ReplicaProblems;
 import io.sierra.server.info.internal.ZoneTolerance;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -86,11 +87,12 @@ public final class ClusterInfo {
         ClusterHealth health = new ClusterHealth(status);
         QuorumReport quorums = quorumsOf(status);
         List<DuplicateProcess> duplicates = node.availability().duplicates();
+        ReplicaProblems problems = new ReplicaProblems(node.availability().replicaProblems());
         out.field(THIS_NODE, status.nodeIndex());
         out.field("cluster_nodes", status.nodes().size());
         out.field(SIZE, status.nodeCount());
         out.field(REPLICATION_FACTOR, status.replicationFactor());
-        out.field("cluster_state", health.state(quorums));
+        out.field("cluster_state", health.state(quorums, problems));
         out.field(WAITS_FOR, indexes(status.waitsFor()));
         out.field("cluster_leaders_here", health.ledBy(status.nodeIndex()).size());
         out.field("cluster_partitions_without_leader", health.withoutLeader().size());
@@ -102,7 +104,10 @@ public final class ClusterInfo {
                 quorums.unsettled(health.restless(System.currentTimeMillis())).size());
         out.field(
                 "cluster_restart",
-                NextRestart.seenBy(status).unless(quorums, !duplicates.isEmpty()).inWords());
+                NextRestart.seenBy(status, problems)
+                        .unless(quorums, !duplicates.isEmpty())
+                        .unlessOffline(status, problems)
+                        .inWords());
         if (!duplicates.isEmpty()) {
             out.field(
                     "cluster_duplicate_nodes",
@@ -112,6 +117,7 @@ public final class ClusterInfo {
         Map<Integer, String> zones = topology == null ? Map.of() : topology.zones();
         out.field(ZoneTolerance.FIELD, ZoneTolerance.of(status, zones, health.nodesUp()));
         warnings(out, duplicates);
+        problems.writeFields(out::field);
         CopyStatus.of(node, status).ifPresent(copy -> copy.writeFields(out::field));
         health.wrongClocks().forEach((node, millis) -> out.field(WRONG_CLOCK + node, millis));
         status.conflicts()

@@ -2,8 +2,10 @@ package io.sierra.server.info;
 
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Partition;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.info.internal.ClusterNodes;
 import io.sierra.server.info.internal.QuorumReport;
+import io.sierra.server.info.internal.ReplicaProblems;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +47,11 @@ public record NextRestart(Answer answer, String reason) {
 
     /** Evaluates readiness from one node's status, using the lag that heartbeats report. */
     public static NextRestart seenBy(ClusterStatus status) {
+        return seenBy(status, ReplicaProblems.NONE);
+    }
+
+    /** Ignores the lag of nodes with offline replicas, which {@link #unlessOffline} covers. */
+    static NextRestart seenBy(ClusterStatus status, ReplicaProblems problems) {
         NextRestart decided = decideLocally(status);
         if (decided != null) {
             return decided;
@@ -53,9 +60,11 @@ public record NextRestart(Answer answer, String reason) {
         if (!obstacle.isEmpty()) {
             return new NextRestart(Answer.WAIT, obstacle);
         }
+        boolean isBlocked = !problems.restartObstacle(status).isEmpty();
         for (ClusterStatus.Member member : status.nodes()) {
             Long lag = member.lag();
-            if (member.takesPart() && (lag == null || lag > 0)) {
+            boolean isOffline = isBlocked && problems.hasOfflineReplica(member.index());
+            if (member.takesPart() && !isOffline && (lag == null || lag > 0)) {
                 return new NextRestart(
                         Answer.LAGS,
                         (lag == null ? "the lag of node %d is not known" : "node %d lags")
@@ -88,6 +97,19 @@ public record NextRestart(Answer answer, String reason) {
             Set<Integer> unwritable,
             Function<ClusterStatus.Member, Contact> contacts,
             Map<Integer, String> rejections) {
+        return ofOnlineReplicas(
+                before, now, unwritable, contacts, rejections, ReplicaProblems.NONE);
+    }
+
+    /** Evaluates readiness without the offline replicas, which {@link #unlessOffline} covers. */
+    @Internal
+    public static NextRestart ofOnlineReplicas(
+            List<ClusterStatus> before,
+            List<ClusterStatus> now,
+            Set<Integer> unwritable,
+            Function<ClusterStatus.Member, Contact> contacts,
+            Map<Integer, String> rejections,
+            ReplicaProblems problems) {
         ClusterStatus firstReport = now.getFirst();
         NextRestart decided = decideLocally(firstReport);
         if (decided != null) {
@@ -118,12 +140,19 @@ public record NextRestart(Answer answer, String reason) {
                         : new NextRestart(
                                 Answer.UNKNOWN, "node %d: %s".formatted(node, contact.obstacle()));
             }
-            if (unwritable.contains(node)) {
+            if (unwritable.contains(node) && !problems.isCorrupt(node)) {
                 return new NextRestart(
                         Answer.WAIT, "node %d cannot write to its disk".formatted(node));
             }
         }
-        return lagOf(before, firstReport, answers);
+        return lagOf(before, firstReport, answers, problems);
+    }
+
+    /** Returns this result, unless an offline replica leaves a partition without a spare voter. */
+    @Internal
+    public NextRestart unlessOffline(ClusterStatus status, ReplicaProblems problems) {
+        String obstacle = answer == Answer.READY ? problems.restartObstacle(status) : "";
+        return obstacle.isEmpty() ? this : new NextRestart(Answer.WAIT, obstacle);
     }
 
     /** Returns this result, unless a node reports an obstacle beside its cluster status. */
@@ -184,12 +213,13 @@ public record NextRestart(Answer answer, String reason) {
     private static NextRestart lagOf(
             List<ClusterStatus> before,
             ClusterStatus firstReport,
-            Map<Integer, ClusterStatus> answers) {
+            Map<Integer, ClusterStatus> answers,
+            ReplicaProblems problems) {
         Map<Integer, Long> confirmed = Lag.confirmed(before);
         for (Partition partition : firstReport.partitions()) {
             for (int node : partition.voters()) {
                 ClusterStatus answer = answers.get(node);
-                if (answer != null) {
+                if (answer != null && !problems.isOffline(node, partition.id())) {
                     Partition replica = answer.partitions().get(partition.id());
                     // Uncommitted entries may be left over from an earlier leader.
                     long copied = Math.min(replica.lastIndex(), replica.confirmedIndex());

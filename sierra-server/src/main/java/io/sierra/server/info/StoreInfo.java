@@ -17,6 +17,7 @@ import io.sierra.storage.backup.internal.BackupTimes;
 import io.sierra.storage.deadline.internal.DeadlineService;
 import io.sierra.storage.deadline.internal.DeadlineStatus;
 import io.sierra.storage.internal.CompressionStatus;
+import io.sierra.storage.internal.HealingStatus;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -61,6 +62,7 @@ final class StoreInfo {
         disk(out, status);
         deadlines(out);
         scrub(out);
+        healing(out, node.healingStatus());
         backups(out, new BackupTimes(Path.of(status.directory())));
         out.field("erase_delay_ms", node.eraseDelayMillis());
         out.field("retention_enabled", node.features().contains(Features.EXPIRED) ? 1 : 0);
@@ -86,6 +88,11 @@ final class StoreInfo {
             out.field("disk_free_bytes", disk.getUsableSpace());
             out.field("disk_size_bytes", disk.getTotalSpace());
         }
+    }
+
+    private static void healing(InfoWriter out, HealingStatus healing) {
+        out.field("healed_segments", healing.healedSegments());
+        out.field("healing_problems", healing.problems().size());
     }
 
     private void deadlines(InfoWriter out) {

@@ -61,7 +61,7 @@ final class MetricsPageTest {
                             """),
                     new Section(
                             "Backups and corruption",
-                            "last_backup_|backup_|scrub_",
+                            "last_backup_|backup_|scrub_|heal",
                             """
                             Only the node that was backed up knows the time of the backup, so aggregate these times with `max`.
                             Any scrub finding means [corruption](../operate/corruption.md).
@@ -180,6 +180,7 @@ final class MetricsPageTest {
         return alerts.stream()
                 .filter(alert -> use.matcher(alert.group(2)).find())
                 .map(alert -> alert.group(1))
+                .distinct()
                 .collect(joining(", "));
     }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.entry;
 
 import io.sierra.cluster.ClusterStatus.Partition;
 import io.sierra.server.info.internal.QuorumReport;
+import io.sierra.server.info.internal.ReplicaProblems;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.FakeNode;
 import java.util.List;
@@ -217,6 +218,6 @@ final class ClusterInfoTest {
     }
 
     private String state() {
-        return health().state(new QuorumReport(health().status(), List.of()));
+        return health().state(new QuorumReport(health().status(), List.of()), ReplicaProblems.NONE);
     }
 }

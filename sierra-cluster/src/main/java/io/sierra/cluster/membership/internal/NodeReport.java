@@ -2,10 +2,14 @@ package io.sierra.cluster.membership.internal;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.sierra.cluster.internal.Quorum;
+import io.sierra.cluster.internal.ReplicaProblem;
 import io.sierra.cluster.membership.Hello;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The part of a handshake that describes the state of a process. Releases before 0.6.0 send none.
@@ -15,16 +19,33 @@ import java.util.Set;
  * @param offline the partitions whose local replicas cannot store entries
  * @param withoutQuorum by partition id, the local replicas that can neither hear nor elect a leader
  * @param claims the other processes that share an index; empty while the sender is fenced
+ * @param corruption null from releases before 0.9.0
  */
 public record NodeReport(
         @JsonProperty("fence") String fence,
         @JsonProperty("has_quorum") boolean hasQuorum,
         @JsonProperty("offline") Set<Integer> offline,
         @JsonProperty("without_quorum") Map<Integer, Quorum> withoutQuorum,
-        @JsonProperty("claims") List<Claim> claims) {
+        @JsonProperty("claims") List<Claim> claims,
+        @JsonProperty("corruption") @Nullable List<ReplicaProblem> corruption) {
 
     /** The report of a process that has just started. */
-    public static final NodeReport NONE = new NodeReport("", false, Set.of(), Map.of(), List.of());
+    public static final NodeReport NONE =
+            new NodeReport("", false, Set.of(), Map.of(), List.of(), List.of());
+
+    /** Returns the sender's corruption, followed by its other offline replicas. */
+    public List<ReplicaProblem> problemsOf(int sender) {
+        List<ReplicaProblem> problems =
+                new ArrayList<>(corruption == null ? List.of() : corruption);
+        Set<Integer> unexplained = new TreeSet<>(offline);
+        problems.forEach(problem -> problem.partitions().forEach(unexplained::remove));
+        if (!unexplained.isEmpty()) {
+            problems.add(
+                    new ReplicaProblem(
+                            sender, List.copyOf(unexplained), ReplicaProblem.UNKNOWN, ""));
+        }
+        return problems;
+    }
 
     /**
      * The sender's opinion of one of several processes that have the same index.

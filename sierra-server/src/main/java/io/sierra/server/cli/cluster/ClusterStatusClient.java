@@ -12,6 +12,7 @@ import io.sierra.server.info.NextRestart;
 import io.sierra.server.info.internal.ClusterNodes;
 import io.sierra.server.info.internal.CopyStatus;
 import io.sierra.server.info.internal.QuorumReport;
+import io.sierra.server.info.internal.ReplicaProblems;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,6 +48,7 @@ final class ClusterStatusClient {
     private final Map<Integer, ZoneReport> zones = new TreeMap<>();
     private final Map<Integer, String> warnings = new TreeMap<>();
     private final Map<Integer, QuorumReport> quorums = new TreeMap<>();
+    private final Map<Integer, ReplicaProblems> problems = new TreeMap<>();
 
     /** Nodes that have reported a second process with the index of a node. */
     private final Set<Integer> seeDuplicates = new HashSet<>();
@@ -108,6 +110,7 @@ final class ClusterStatusClient {
     List<ClusterStatus> queryAllNodes(ClusterStatus status) {
         List<ClusterStatus> statuses = new ArrayList<>(List.of(status));
         rejections.clear();
+        problems.keySet().retainAll(Set.of(status.nodeIndex()));
         copies.keySet().retainAll(Set.of(status.nodeIndex()));
         responding.keySet().retainAll(Set.of(status.nodeIndex()));
         for (Member member : status.nodes()) {
@@ -130,15 +133,20 @@ final class ClusterStatusClient {
         return Optional.empty();
     }
 
-    /** Decides whether the next node can be restarted, from two successive rounds of queries. */
-    NextRestart nextRestart(List<ClusterStatus> before, List<ClusterStatus> now) {
-        return NextRestart.of(before, now, unwritable, this::contactOf, rejections)
+    /** Checks the online replicas for a restart, from two successive rounds of queries. */
+    NextRestart checkOnlineReplicas(List<ClusterStatus> before, List<ClusterStatus> now) {
+        return NextRestart.ofOnlineReplicas(
+                        before, now, unwritable, this::contactOf, rejections, problems())
                 .unless(quorumsOf(now.getFirst()), hasDuplicates());
     }
 
     /** Returns the quorums as of the last response of the node that reported {@code status}. */
     QuorumReport quorumsOf(ClusterStatus status) {
         return Objects.requireNonNull(quorums.get(status.nodeIndex()));
+    }
+
+    ReplicaProblems problems() {
+        return ReplicaProblems.merge(problems);
     }
 
     boolean hasDuplicates() {
@@ -205,6 +213,7 @@ final class ClusterStatusClient {
                             of.nodeIndex(), (_, _) -> ColdStorageUsage.in(info).orElse(null)));
             status.ifPresent(of ->
                     copies.compute(of.nodeIndex(), (_, _) -> CopyStatus.in(info).orElse(null)));
+            status.ifPresent(of -> problems.put(of.nodeIndex(), ReplicaProblems.parse(info)));
             status.ifPresent(of -> zones.put(of.nodeIndex(), ZoneReport.parse(info)));
             status.ifPresent(of -> quorums.put(of.nodeIndex(), QuorumReport.parse(of, info)));
             status.map(ClusterStatus::nodeIndex)

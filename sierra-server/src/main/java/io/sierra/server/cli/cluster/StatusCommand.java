@@ -13,6 +13,7 @@ import io.sierra.server.info.ClusterHealth;
 import io.sierra.server.info.Lag;
 import io.sierra.server.info.NextRestart;
 import io.sierra.server.info.internal.QuorumReport;
+import io.sierra.server.info.internal.ReplicaProblems;
 import io.sierra.server.retention.internal.ClockWarning;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -177,7 +178,10 @@ final class StatusCommand extends RemoteCommand {
                     .forEach((node, use) -> out().printf("node %d has %s%n", node, use.describe()));
         }
         out().flush();
-        out().printf("%n%s%n", nextRestart(client, statuses));
+        NextRestart online = checkOnlineReplicas(client, statuses);
+        ReplicaProblems problems = client.problems();
+        new CorruptionReport(statuses.getFirst(), problems, online).print(out());
+        out().printf("%n%s%n", online.unlessOffline(statuses.getFirst(), problems));
     }
 
     /** Refreshes the report until the cluster settles, using other nodes while the seed is down. */
@@ -250,10 +254,16 @@ final class StatusCommand extends RemoteCommand {
         }
     }
 
-    /** Checks whether a restart is safe, rechecking a lagging node that may soon catch up. */
     private static NextRestart nextRestart(ClusterStatusClient client, List<ClusterStatus> statuses)
             throws InterruptedException {
-        NextRestart next = client.nextRestart(statuses, statuses);
+        return checkOnlineReplicas(client, statuses)
+                .unlessOffline(statuses.getFirst(), client.problems());
+    }
+
+    /** Checks the online replicas, rechecking a lagging node that may soon catch up. */
+    private static NextRestart checkOnlineReplicas(
+            ClusterStatusClient client, List<ClusterStatus> statuses) throws InterruptedException {
+        NextRestart next = client.checkOnlineReplicas(statuses, statuses);
         for (int attempt = 0;
                 attempt < MAX_LAG_RECHECKS && next.answer() == NextRestart.Answer.LAGS;
                 attempt++) {
@@ -261,7 +271,7 @@ final class StatusCommand extends RemoteCommand {
             Optional<ClusterStatus> status = client.queryAnyNode(statuses.getFirst());
             if (status.isPresent()) {
                 List<ClusterStatus> now = client.queryAllNodes(status.get());
-                next = client.nextRestart(statuses, now);
+                next = client.checkOnlineReplicas(statuses, now);
             }
         }
         return next;
@@ -313,6 +323,9 @@ final class StatusCommand extends RemoteCommand {
         report.put("survivesZoneLoss", zones.verdict());
         if (!client.warnings().isEmpty()) {
             report.set("warningByNode", mapper.valueToTree(client.warnings()));
+        }
+        if (!client.problems().all().isEmpty()) {
+            report.set("replicaProblems", mapper.valueToTree(client.problems().all()));
         }
         report.put("restart", next.answer().word());
         report.put("restartReason", next.reason());

@@ -30,7 +30,9 @@ export function serverProblems(fields) {
         ...inPart('partitions',
             partitions('cluster_partitions_without_leader', 'without a leader. Appends to these partitions fail'),
             partitions('cluster_partitions_without_majority', 'without a quorum'),
-            partitions('partitions_failed', 'offline'),
+            partitions('partitions_failed', nodes.length === 0 ? 'offline' : 'offline on this node'),
+            ...numbered(fields, 'cluster_replica_problem_').map(({node, remedy}) => remedy !== 'unknown'
+                && `Node ${node} has corrupt data. Run sierradb cluster status for the next step.`),
             partitions('partitions_unreachable', 'unreachable, so totals are incomplete'),
             partitions('cluster_partitions_with_few_copies', `with fewer than ${number('cluster_replication_factor')} replicas`),
             partitions('cluster_partitions_restless', 'whose leader keeps changing')),
@@ -42,6 +44,7 @@ export function serverProblems(fields) {
             fields.get('aof_last_write_status') !== 'ok' && `A bucket is rejecting appends${reasons && `: ${reasons}`}.`,
             nodes.length === 0 && isLow(number('disk_free_bytes'), number('disk_size_bytes')) && 'Less than 10% of the disk is free.',
             number('scrub_findings') > 0 && quoted('scrub_last_finding', 'The scrub found corruption'),
+            number('healed_segments') > 0 && `${counted(number('healed_segments'), 'corrupt segment')} healed. The disk may be failing.`,
             quoted('index_last_error', 'Failed to write an index')),
         ...inPart('upkeep',
             number('last_backup_time') === 0 ? nodes.length === 0 && 'The store has no backup.'

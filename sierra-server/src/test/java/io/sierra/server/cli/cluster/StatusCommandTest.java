@@ -148,7 +148,7 @@ final class StatusCommandTest {
                                 /* tls= */ null));
         List<ClusterStatus> statuses = client.queryAllNodes(client.query().orElseThrow());
         return List.of(
-                client.nextRestart(statuses, statuses).reason(),
+                client.checkOnlineReplicas(statuses, statuses).reason(),
                 client.passwordWarning().map(warning -> warning + "\n").orElse(""));
     }
 

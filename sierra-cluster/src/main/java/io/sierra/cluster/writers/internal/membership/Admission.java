@@ -1,6 +1,7 @@
 package io.sierra.cluster.writers.internal.membership;
 
 import io.sierra.cluster.internal.DuplicateProcess;
+import io.sierra.cluster.internal.ReplicaProblem;
 import io.sierra.cluster.membership.Hello;
 import io.sierra.cluster.membership.Membership;
 import io.sierra.cluster.membership.internal.NodeReport;
@@ -110,13 +111,13 @@ final class Admission {
      * @param own this node's handshake
      * @param offline see {@link NodeReport#offline}
      */
-    NodeReport update(Hello own, Set<Integer> offline) {
+    NodeReport update(Hello own, Set<Integer> offline, List<ReplicaProblem> corruption) {
         QuorumTracker.Members running = membersWith(ownProcess(own, NodeReport.NONE));
         boolean hasQuorum = quorums.hasAnyQuorum(running::isRunning);
         boolean canCommit =
                 quorums.hasAnyQuorum(it -> running.isRunning(it) && running.takesPart(it.node()));
-        setFence(rules.of(ownProcess(own, reportWith(hasQuorum, offline)), canCommit));
-        NodeReport report = reportWith(hasQuorum, offline);
+        setFence(rules.of(ownProcess(own, reportWith(hasQuorum, offline, corruption)), canCommit));
+        NodeReport report = reportWith(hasQuorum, offline, corruption);
         members = membersWith(ownProcess(own, report));
         // The logs of a fenced node may be outdated, so it judges no other process or partition.
         boolean isMember = fence == null && membership.identity().clusterId() != null;
@@ -126,12 +127,23 @@ final class Admission {
         return !isMember
                 ? report
                 : new NodeReport(
-                        "", hasQuorum, offline, quorums.withoutQuorum(members), processes.claims());
+                        "",
+                        hasQuorum,
+                        offline,
+                        quorums.withoutQuorum(members),
+                        processes.claims(),
+                        corruption);
     }
 
-    private NodeReport reportWith(boolean hasQuorum, Set<Integer> offline) {
+    private NodeReport reportWith(
+            boolean hasQuorum, Set<Integer> offline, List<ReplicaProblem> corruption) {
         return new NodeReport(
-                fence == null ? "" : fence.reason(), hasQuorum, offline, Map.of(), List.of());
+                fence == null ? "" : fence.reason(),
+                hasQuorum,
+                offline,
+                Map.of(),
+                List.of(),
+                corruption);
     }
 
     private PeerProcess ownProcess(Hello own, NodeReport report) {

@@ -3,6 +3,7 @@ package io.sierra.cluster.writers.internal.membership;
 import io.sierra.cluster.internal.Availability;
 import io.sierra.cluster.internal.DuplicateProcess;
 import io.sierra.cluster.internal.Quorum;
+import io.sierra.cluster.internal.ReplicaProblem;
 import io.sierra.cluster.remote.KnownPartitions;
 import io.sierra.cluster.replica.PartitionView;
 import io.sierra.cluster.writers.internal.health.BrokenLinkDetector;
@@ -132,6 +133,15 @@ public final class ClusterAvailability implements Availability {
         return nodes.clusterId() == null || nodes.fence() != null
                 ? List.of()
                 : partitions().mapToObj(id -> quorums.quorumOf(id, nodes.running())).toList();
+    }
+
+    @Override
+    public List<ReplicaProblem> replicaProblems() {
+        QuorumTracker.Members running = snapshot.get().running();
+        return running.byNode().keySet().stream()
+                .sorted()
+                .flatMap(node -> running.reportOf(node).problemsOf(node).stream())
+                .toList();
     }
 
     @Override

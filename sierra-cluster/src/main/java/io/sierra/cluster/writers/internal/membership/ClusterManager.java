@@ -2,6 +2,7 @@ package io.sierra.cluster.writers.internal.membership;
 
 import io.sierra.cluster.ClusterOptions;
 import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.internal.ReplicaProblem;
 import io.sierra.cluster.membership.ClusterSize;
 import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.FeatureAgreement;
@@ -628,7 +629,9 @@ public final class ClusterManager {
     }
 
     private void updateAdmission() {
-        handshakes.setReport(admission.update(handshakes.own(), offline));
+        List<ReplicaProblem> corruption =
+                ReplicaProblem.summarize(options.nodeIndex(), store.healingStatus());
+        handshakes.setReport(admission.update(handshakes.own(), offline, corruption));
     }
 
     private void onAdmissionChanged(int node, boolean isAdmitted) {

@@ -16,14 +16,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntConsumer;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Polls other nodes for the leader and the end of each partition whose local replica is offline,
  * because voters receive no metadata. Uses only requests that older releases understand. Confined
- * to the {@link ClusterThread}, except for the responses.
+ * to the {@link ClusterThread}, except for {@link #searchEnd}.
  */
 public final class OfflineReplicaPoller {
     private static final Logger LOG = LoggerFactory.getLogger(OfflineReplicaPoller.class);
@@ -38,7 +37,7 @@ public final class OfflineReplicaPoller {
     private final OfflineReplicas offline;
     private final ReadIndexClient readIndex;
     private final IntConsumer onRouteChanged;
-    private final LongSupplier nanoClock;
+    private final NodeRuntime runtime;
     private final Set<Integer> runningSearches = ConcurrentHashMap.newKeySet();
 
     /** The routes of the polled partitions at the last review. */
@@ -50,7 +49,7 @@ public final class OfflineReplicaPoller {
             RemotePartitions remote,
             ReadIndexClient readIndex,
             IntConsumer onRouteChanged,
-            LongSupplier nanoClock) {
+            NodeRuntime runtime) {
         this.ownNode = ownNode;
         this.partitionCount = partitionCount;
         this.remote = remote;
@@ -58,8 +57,9 @@ public final class OfflineReplicaPoller {
         this.offline = known.offline();
         this.readIndex = readIndex;
         this.onRouteChanged = onRouteChanged;
-        this.nanoClock = nanoClock;
-        readIndex.onPolled(this::onResponse);
+        this.runtime = runtime;
+        readIndex.onPolled(
+                (node, id, end) -> runtime.thread().execute(() -> onResponse(node, id, end)));
     }
 
     /** Polls the known leaders, so that subscribers receive new events promptly. */
@@ -125,7 +125,8 @@ public final class OfflineReplicaPoller {
                     sources.add(node);
                 }
             }
-            offline.onSources(partitionId, sources, nanoClock.getAsLong());
+            runtime.thread()
+                    .execute(() -> offline.onSources(partitionId, sources, runtime.nanoTime()));
         } catch (IOException e) {
             LOG.debug("cannot find the end of partition {}: {}", partitionId, e.toString());
         } finally {
@@ -138,7 +139,7 @@ public final class OfflineReplicaPoller {
             offline.onFollower(partitionId, node);
         } else {
             remote.onEnd(partitionId, end);
-            offline.onLeader(partitionId, node, nanoClock.getAsLong());
+            offline.onLeader(partitionId, node, runtime.nanoTime());
         }
     }
 }

@@ -59,7 +59,7 @@ final class FencingRulesTest {
     }
 
     private static NodeReport report(boolean hasQuorum) {
-        return new NodeReport("", hasQuorum, Set.of(), Map.of(), List.of());
+        return new NodeReport("", hasQuorum, Set.of(), Map.of(), List.of(), List.of());
     }
 
     /** Replaces the processes of some nodes. */
