@@ -272,9 +272,19 @@ public final class LocalNode implements Node {
         return store.bulkWrites().copies().read();
     }
 
-    /** Starts the background scrub, which looks for corruption. Call at most once. */
+    /**
+     * Starts the background scrub, which looks for corruption, and in a cluster also healing. Call
+     * at most once.
+     */
     public void startScrub(ScrubOptions scrub) {
-        scrubber = new SegmentScrubber(options.directory(), store, scrub);
+        SegmentScrubber started =
+                new SegmentScrubber(
+                        options.directory(),
+                        store,
+                        scrub,
+                        /* isReplica= */ options.cluster() != null);
+        scrubber = started;
+        writers.startHealing(scrub.doubt(), started::onConfirmed);
     }
 
     /** Starts moving old segments to cold storage, with a grace period of one minute. Call once. */

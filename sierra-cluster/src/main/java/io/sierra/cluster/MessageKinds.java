@@ -44,7 +44,7 @@ public final class MessageKinds {
 
     public static final byte READ_ANSWER = 62;
 
-    // 70 is RecoveryMessage.KIND, which is not public API.
+    // 70 is RecoveryMessage.KIND, and 71 and 72 are in HealingMessages. Neither is public API.
 
     /** First of the replication protocol's message types, which end with {@link #CAMPAIGN}. */
     public static final byte PROBE = 101;

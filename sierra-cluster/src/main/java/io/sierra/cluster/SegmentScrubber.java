@@ -11,16 +11,20 @@ import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.FrameLocation;
+import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -35,6 +39,8 @@ import org.slf4j.LoggerFactory;
  * <p>A segment in which a read or a pass hits corruption is checked immediately, because a pass may
  * reach it days later and reports losses only at the end of a bucket. The check reads the disk,
  * whereas the original read saw the page cache.
+ *
+ * <p>In a cluster, the scrub only reports corrupt segments to the healer, which checks them twice.
  */
 final class SegmentScrubber {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentScrubber.class);
@@ -47,7 +53,11 @@ final class SegmentScrubber {
     private final Path directory;
     private final EventStore store;
     private final ScrubOptions options;
+    private final boolean isReplica;
     private final Set<String> knownProblems = new HashSet<>();
+
+    /** The corruption that the healer has confirmed, until the scrub thread counts it. */
+    private final Queue<String> confirmed = new ConcurrentLinkedQueue<>();
 
     /** Frames reported as corrupt; {@link #waiting} holds the frames not yet checked. */
     private final Set<SuspectFrame> suspects = ConcurrentHashMap.newKeySet();
@@ -63,7 +73,8 @@ final class SegmentScrubber {
     }
 
     /** Starts the scrub thread. The first pass, if enabled, begins after the configured delay. */
-    SegmentScrubber(Path directory, EventStore store, ScrubOptions options) {
+    SegmentScrubber(Path directory, EventStore store, ScrubOptions options, boolean isReplica) {
+        this.isReplica = isReplica;
         this.directory = directory;
         this.store = store;
         this.options = options;
@@ -79,9 +90,17 @@ final class SegmentScrubber {
     /** Queues an immediate check of a frame that was reported as corrupt. Thread-safe. */
     void onDamagedFrame(int bucketId, long frameLocation) {
         SuspectFrame suspect = new SuspectFrame(bucketId, frameLocation);
-        if (suspects.size() < MAX_SUSPECTS && suspects.add(suspect)) {
+        if (isReplica) {
+            store.healer().suspect(bucketId, FrameLocation.segmentNumber(frameLocation));
+        } else if (suspects.size() < MAX_SUSPECTS && suspects.add(suspect)) {
             waiting.add(suspect);
         }
+    }
+
+    /** Counts corruption that the healer has confirmed. Thread-safe. */
+    void onConfirmed(String problem) {
+        confirmed.add(problem);
+        waiting.add(SuspectFrame.WAKE_UP);
     }
 
     private void scrubUntilClosed() {
@@ -108,6 +127,9 @@ final class SegmentScrubber {
                 if (suspect != null && !suspect.equals(SuspectFrame.WAKE_UP)) {
                     checkSuspect(suspect);
                 }
+                while (!confirmed.isEmpty()) {
+                    var _ = isNew(confirmed.remove());
+                }
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
@@ -132,6 +154,8 @@ final class SegmentScrubber {
                     check -> check.scrub(suspect.bucketId(), segmentNumber));
         } catch (CancellationException e) {
             throw e;
+        } catch (UnreachableException _) {
+            suspects.remove(suspect); // an outage of cold storage is not corruption
         } catch (IOException | RuntimeException e) {
             LOG.warn(
                     "cannot read segment {} of bucket {} to check it for corruption: {}",
@@ -186,6 +210,10 @@ final class SegmentScrubber {
         if (first.isEmpty()) {
             return;
         }
+        if (isReplica) {
+            first.forEach(finding -> reportToHealer(bucket.bucketId(), finding));
+            return;
+        }
         awaitRecheck();
         Set<Finding> again =
                 new HashSet<>(
@@ -194,6 +222,15 @@ final class SegmentScrubber {
             if (again.contains(finding)) {
                 takeOffline(finding);
             }
+        }
+    }
+
+    /** A checkpoint that does not continue a log shows a loss in the previous segment. */
+    private void reportToHealer(int bucketId, Finding finding) {
+        int segment = SegmentId.numberInText(finding.file());
+        store.healer().suspect(bucketId, segment);
+        if (finding.fileOffset() == SegmentHeader.LENGTH_BYTES) {
+            store.healer().suspect(bucketId, segment - 1);
         }
     }
 
@@ -216,7 +253,7 @@ final class SegmentScrubber {
     }
 
     private void takeOffline(Finding finding) throws IOException {
-        if (isNew(finding)) {
+        if (isNew(finding.problem())) {
             LOG.error("scrub found corruption: {}; lost: {}", finding.problem(), finding.losses());
         }
         for (Loss loss : finding.losses()) {
@@ -224,11 +261,11 @@ final class SegmentScrubber {
         }
     }
 
-    private boolean isNew(Finding finding) {
-        if (!knownProblems.add(finding.problem())) {
+    private boolean isNew(String problem) {
+        if (!knownProblems.add(problem)) {
             return false;
         }
-        status = status.withFindings(knownProblems.size(), finding.problem());
+        status = status.withFindings(knownProblems.size(), problem);
         return true;
     }
 
@@ -264,7 +301,7 @@ final class SegmentScrubber {
             }
             if (finding.kind() == Kind.DATA) {
                 corruptions.add(finding);
-            } else if (finding.kind() == Kind.INDEX && isNew(finding)) {
+            } else if (finding.kind() == Kind.INDEX && isNew(finding.problem())) {
                 LOG.warn("scrub: {}", finding.problem());
             }
         }

@@ -142,7 +142,8 @@ final class SegmentScrubberTest {
                             directory,
                             store,
                             new ScrubOptions(
-                                    Duration.ZERO, 150_000, Duration.ofHours(1), Duration.ZERO));
+                                    Duration.ZERO, 150_000, Duration.ofHours(1), Duration.ZERO),
+                            /* isReplica= */ false);
             try {
                 while (scrubber.status().readBytes() == 0) {
                     PollingSupport.pause();
@@ -248,7 +249,8 @@ final class SegmentScrubberTest {
         flip(second, 5_000);
         try (EventStore store = EventStore.open(directory, STORE)) {
             assertThat(store.bucket(0).status().segments()).isGreaterThan(2);
-            SegmentScrubber scrubber = new SegmentScrubber(directory, store, SLOW);
+            SegmentScrubber scrubber =
+                    new SegmentScrubber(directory, store, SLOW, /* isReplica= */ false);
             scrubber.onDamagedFrame(0, FrameLocation.pack(0, 5_000));
             scrubber.onDamagedFrame(0, FrameLocation.pack(1, 5_000));
             while (store.failureOf(0) == null && store.failureOf(2) == null) {

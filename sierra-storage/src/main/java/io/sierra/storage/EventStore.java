@@ -23,6 +23,8 @@ import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.bucket.internal.BucketSwap;
 import io.sierra.storage.bucket.internal.EventClock;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.healing.internal.StoreHealer;
+import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.WritePace;
 import io.sierra.storage.internal.BulkWriteGate;
@@ -113,6 +115,7 @@ public final class EventStore implements AutoCloseable {
     private final EmbeddedWritePath writers;
     private final StoreCompression compression;
     private final BulkWriteGate bulkWrites;
+    private final StoreHealer healer = new StoreHealer(buckets);
 
     private final Object closing = new Object();
 
@@ -444,6 +447,7 @@ public final class EventStore implements AutoCloseable {
 
         @Override
         public void onDamagedFrame(int bucketId, long frameLocation) {
+            healer.suspect(bucketId, FrameLocation.segmentNumber(frameLocation));
             damageListener.onDamagedFrame(bucketId, frameLocation);
         }
     }
@@ -996,19 +1000,13 @@ public final class EventStore implements AutoCloseable {
     /** Returns the corruption that remains, and what resolves it. Never blocks. */
     @Internal
     public HealingStatus healingStatus() {
-        List<HealingStatus.Problem> problems = new ArrayList<>();
-        for (int id = 0; anyDamage && id < partitioning.partitionCount(); id++) {
-            String damage = bucketOf(id).damageOf(id);
-            if (damage != null) {
-                problems.add(
-                        new HealingStatus.Problem(
-                                partitioning.bucketOf(id),
-                                List.of(id),
-                                HealingStatus.Remedy.REPLACE_NODE,
-                                damage));
-            }
-        }
-        return new HealingStatus(0, problems);
+        return healer.status();
+    }
+
+    /** Returns the healer, which does nothing until a cluster node starts it. */
+    @Internal
+    public StoreHealer healer() {
+        return healer;
     }
 
     /** Returns statistics of the memory-mapped files. */

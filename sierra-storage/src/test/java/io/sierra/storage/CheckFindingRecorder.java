@@ -10,12 +10,12 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Collects the findings and notes of a {@link StoreCheck}. */
-final class CheckFindingRecorder implements CheckListener {
-    final ConcurrentLinkedQueue<Finding> findings = new ConcurrentLinkedQueue<>();
+public final class CheckFindingRecorder implements CheckListener {
+    public final ConcurrentLinkedQueue<Finding> findings = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<String> notes = new ConcurrentLinkedQueue<>();
     final AtomicLong readBytes = new AtomicLong();
 
-    static CheckFindingRecorder ofVerify(Device device) throws IOException {
+    public static CheckFindingRecorder ofVerify(Device device) throws IOException {
         CheckFindingRecorder recorder = new CheckFindingRecorder();
         new StoreCheck(StoreFiles.open(device), recorder).verify(1);
         return recorder;

@@ -27,6 +27,7 @@ public final class SimulationLauncher {
                                 the faults of disks, processes and a network
               --membership      only the part of --cluster with duplicate and foreign nodes
               --losses          only the part of --cluster with accepted losses
+              --healing         only the part of --cluster with corrupt replicas
               --protocol        instead, the replicas of one partition with logs in memory
               --transfer        instead, export and import between servers that trim and erase
               --processors      instead, instances of a Java processor that pause, fail and crash

@@ -16,7 +16,7 @@ public final class CopyLimits {
     @Internal public static final long REBALANCING_BYTES_PER_SECOND = 16 << 20;
 
     /** The default rate for a partition that lacks a replica. */
-    private static final long RECOVERY_BYTES_PER_SECOND = 128 << 20;
+    @Internal public static final long RECOVERY_BYTES_PER_SECOND = 128 << 20;
 
     private final int maxPartitions;
     private final CopyRateLimit rebalancing;

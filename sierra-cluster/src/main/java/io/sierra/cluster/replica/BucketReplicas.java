@@ -6,6 +6,7 @@ import io.sierra.cluster.partition.Message;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.agent.AnsweredSinks;
 import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.bucket.BucketReopening;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.HistoryReader;
 import io.sierra.storage.bucket.PartitionRemoval;
@@ -31,6 +32,14 @@ import org.jspecify.annotations.Nullable;
 final class BucketReplicas {
     /** Interval at which the durable end is recorded while a bucket is written continuously. */
     private static final long DURABLE_END_MILLIS = 10_000;
+
+    /** How long a reopening waits for the transfer of the bucket's leaderships. */
+    private static final long HAND_OVER_MILLIS = 500;
+
+    /** How long a replica stays stopped after a failed read. Outlasts the recheck of corruption. */
+    private static final long READ_RETRY_MILLIS = 15_000;
+
+    private static final long NOT_STARTED = Long.MIN_VALUE;
 
     private final Bucket bucket;
     private final Partitioning partitioning;
@@ -58,6 +67,11 @@ final class BucketReplicas {
 
     /** When the durable end was last recorded. */
     private long notedAt;
+
+    /** When the pending reopening stops waiting for the transfer of leaderships. */
+    private long handOverUntil = NOT_STARTED;
+
+    private long nextReopeningAt = Long.MIN_VALUE;
 
     /** The partitions of the bucket's last removal, with their floors. */
     private Map<Integer, LogPoint> removing = Map.of();
@@ -180,18 +194,70 @@ final class BucketReplicas {
                 removal.abort("partition " + id + " is moving back");
             }
         });
-        if (!removal.advance()) {
+        if (removal.advance()) {
+            onReopened(replica -> removing.containsKey(replica.partitionId()));
+        }
+    }
+
+    /** Reopens the bucket after healing, once other nodes lead its partitions. */
+    private void advanceReopening() {
+        BucketReopening reopening = bucket.reopening();
+        if (reopening == null || !isOpen() || clock.time() < nextReopeningAt) {
             return;
         }
+        if (handOverUntil == NOT_STARTED) {
+            handOverUntil = clock.time() + HAND_OVER_MILLIS;
+        }
+        if (clock.time() < handOverUntil && handOver()) {
+            clock.tickNotLaterThan(clock.time());
+            return;
+        }
+        beforeSync.run();
+        boolean isReopened = reopening.advance();
+        clock.refresh();
+        handOverUntil = NOT_STARTED;
+        nextReopeningAt = clock.time() + 2 * HAND_OVER_MILLIS; // a long read may have prevented it
+        if (isReopened) {
+            onReopened(_ -> false);
+        }
+    }
+
+    /**
+     * Moves the replicas to the bucket's new store, and restarts the replicas whose logs may
+     * differ.
+     */
+    private void onReopened(Predicate<LocalReplica> isRemoved) {
         BucketStore store = bucket.store();
         store.onAppended(this::onAppended);
         startHistoryReader();
-        replicas.forEach(replica -> replica.onReopened(store));
-        for (int id : removing.keySet()) {
-            dirty.remove(replicas.set(positionOf(id), factory.open(id, store, clock.time())));
-            table.setLeader(id, null);
-            table.setView(id, replicas.get(positionOf(id)).view());
+        for (LocalReplica replica : List.copyOf(replicas)) {
+            boolean wasStopped = replica.log().failure() != null;
+            replica.onReopened(store);
+            if (wasStopped || isRemoved.test(replica) || replica.log().failure() != null) {
+                restart(replica);
+            }
         }
+    }
+
+    /** Restarts the replicas that a transient read error has stopped. */
+    private void retryFailedReads(BucketStore store) throws IOException {
+        for (LocalReplica replica : List.copyOf(replicas)) {
+            if (replica.mayRetryReadsThatFailedBy(clock.time() - READ_RETRY_MILLIS)
+                    && sync(store)) {
+                store.replicatedLogs().forgetFiles();
+                restart(replica);
+            }
+        }
+    }
+
+    /** Replaces a replica, as a restart of the node would. Its log must be durable. */
+    private void restart(LocalReplica stopped) {
+        int id = stopped.partitionId();
+        stopped.stop(clock.time());
+        LocalReplica replica = factory.open(id, bucket.store(), clock.time());
+        dirty.remove(replicas.set(positionOf(id), replica));
+        table.setLeader(id, null);
+        table.setView(id, replica.view());
     }
 
     // ---- Input
@@ -277,6 +343,7 @@ final class BucketReplicas {
             checkFiles();
             advanceRemoval();
         }
+        advanceReopening();
         tickReplicas(isCheckDue || hasFailed());
     }
 
@@ -308,6 +375,7 @@ final class BucketReplicas {
             try {
                 store.runMaintenance();
                 history().evictUnused();
+                retryFailedReads(store);
                 if (!hasWritten || clock.time() - notedAt >= DURABLE_END_MILLIS) {
                     store.noteDurableEnd();
                     notedAt = clock.time();

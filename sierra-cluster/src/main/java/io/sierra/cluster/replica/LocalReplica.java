@@ -95,6 +95,7 @@ final class LocalReplica implements ReplicaActions {
 
     private boolean hasAppended;
     private boolean hasFailed;
+    private long failedAt;
     private @Nullable Member lastLeader;
     private long leaderChanges;
 
@@ -278,16 +279,42 @@ final class LocalReplica implements ReplicaActions {
     }
 
     void onTick(long time) {
+        handOverIfCorrupt(time);
         protocol.onTick(time);
     }
 
     /** Stops replicating if the disk has failed or the log is corrupt. */
     void checkDisk(long time) {
         if (!hasFailed && log.failure() != null) {
-            hasFailed = true;
-            protocol.onDiskFailed(time);
+            handOverIfCorrupt(time);
+            stop(time);
         }
         checkForConflict();
+    }
+
+    /** Stops voting, acknowledging and leading, permanently (rule D5). */
+    void stop(long time) {
+        hasFailed = true;
+        failedAt = time;
+        protocol.onDiskFailed(time);
+    }
+
+    /** Saves the other replicas an election timeout, which is long for an idle partition. */
+    private void handOverIfCorrupt(long time) {
+        if (log.failure() != null && store.failure() == null) {
+            var _ = handOver(time);
+        }
+    }
+
+    /**
+     * Returns true if a failed read stopped this replica by the given time, but no check has found
+     * corruption.
+     */
+    boolean mayRetryReadsThatFailedBy(long time) {
+        return hasFailed
+                && failedAt <= time
+                && store.failure() == null
+                && store.damageOf(partitionId) == null;
     }
 
     /** Warns of a log divergence only if two checks in a row find it, as it may be transient. */

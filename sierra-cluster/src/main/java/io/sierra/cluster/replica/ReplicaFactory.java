@@ -55,6 +55,7 @@ final class ReplicaFactory {
         replica.setFenced(time, isFenced);
         replica.setFullNodes(time, fullNodes);
         applyFloor(replica);
+        replica.checkDisk(time);
         return replica;
     }
 

@@ -34,6 +34,8 @@ import io.sierra.cluster.routing.AppendGate;
 import io.sierra.cluster.routing.AppendRouter;
 import io.sierra.cluster.subscription.Connectivity;
 import io.sierra.cluster.transport.PeerTransport;
+import io.sierra.cluster.writers.internal.healing.HealingMessages;
+import io.sierra.cluster.writers.internal.healing.HealingService;
 import io.sierra.cluster.writers.internal.health.BrokenLinkDetector;
 import io.sierra.cluster.writers.internal.health.ClockSkewEstimator;
 import io.sierra.cluster.writers.internal.health.ClusterConnectivity;
@@ -75,6 +77,7 @@ import io.sierra.storage.internal.BackPressureCounts.Cause;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -123,6 +126,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     private final QuorumTracker quorums;
     private final ClusterManager manager;
     private final PartitionRecovery recovery;
+    private final HealingService healing;
     private final DeadlineService deadlines;
     private final FailFastThreadGroup threads;
 
@@ -272,6 +276,14 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                         replicas,
                         remote,
                         transport::send);
+        this.healing =
+                new HealingService(
+                        store,
+                        new HealingPeers(),
+                        transport::send,
+                        options.moveBytesPerSecond() == 0
+                                ? CopyLimits.RECOVERY_BYTES_PER_SECOND
+                                : options.moveBytesPerSecond());
         context.table().onLeaderChanged(this::onLeaderChanged);
         this.deadlines =
                 new DeadlineService(
@@ -483,6 +495,20 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         return replicas.stallOf(partitioning.bucketOf(partitionId), options.patience());
     }
 
+    private final class HealingPeers implements HealingService.Peers {
+        @Override
+        public List<ClusterStatus.Member> others() {
+            return nodes().members().stream()
+                    .filter(member -> member.index() != options.nodeIndex())
+                    .toList();
+        }
+
+        @Override
+        public List<Integer> votersOf(int partitionId) {
+            return known.viewOf(partitionId).voters().stream().map(Member::node).toList();
+        }
+    }
+
     private final class RemoteListener implements RemotePartitions.Listener {
         @Override
         public void onEnd(int partitionId) {
@@ -528,6 +554,8 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                     remote.onMessage(node, message);
             case MessageKinds.APPEND, MessageKinds.APPEND_ANSWERS ->
                     router.onMessage(node, message);
+            case HealingMessages.REQUEST_KIND, HealingMessages.REPLY_KIND ->
+                    healing.onMessage(node, message);
             case RecoveryMessage.KIND -> recovery.onMessage(node, message);
             default -> replicas.onMessages(node, ByteBuffer.wrap(message));
         }
@@ -567,6 +595,11 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
             store.buckets().get(bucketId).backPressure().increment(Cause.ROUTER_QUEUE);
         }
         return failure;
+    }
+
+    @Override
+    public void startHealing(Duration recheck, Consumer<String> onCorruption) {
+        healing.start(recheck, onCorruption);
     }
 
     @Override
@@ -763,6 +796,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     /** Transfers leaderships first, so that other nodes need not wait for an election timeout. */
     @Override
     public void close() {
+        healing.close();
         replicas.agents().forEach(agent -> agent.close());
         threads.join();
         deadlines.close();

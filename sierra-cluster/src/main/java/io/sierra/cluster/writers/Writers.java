@@ -29,6 +29,7 @@ import io.sierra.storage.deadline.internal.DeadlineOptions;
 import io.sierra.storage.deadline.internal.DeadlineService;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -89,6 +90,10 @@ public interface Writers extends AutoCloseable {
                         zone,
                         NodeRuntime.ofSystem());
     }
+
+    /** Starts to heal corrupt segments from other replicas. Does nothing on a standalone node. */
+    @Internal
+    default void startHealing(Duration recheck, Consumer<String> onCorruption) {}
 
     /** See {@link Node#deadlines}. */
     @Internal

@@ -15,15 +15,17 @@ final class ClusterSimulationMain {
     static final String CLUSTER = "--cluster";
     static final String MEMBERSHIP = "--membership";
     static final String LOSSES = "--losses";
+    static final String HEALING = "--healing";
     private static final String PROTOCOL = "--protocol";
 
     private static final long FIRST_SEED_WITH_MEMBERSHIP = 30_000;
+    private static final long FIRST_SEED_WITH_HEALING = 50_000;
 
     private ClusterSimulationMain() {}
 
     public static void main(String[] args) throws Exception {
         String option =
-                Stream.of(PROTOCOL, MEMBERSHIP, LOSSES)
+                Stream.of(PROTOCOL, MEMBERSHIP, LOSSES, HEALING)
                         .filter(List.of(args)::contains)
                         .findFirst()
                         .orElse(CLUSTER);
@@ -31,6 +33,7 @@ final class ClusterSimulationMain {
                 switch (option) {
                     case PROTOCOL -> ReplicationSimulation::tell;
                     case MEMBERSHIP -> MembershipSimulation::run;
+                    case HEALING -> ClusterStoreSimulation::tellHealing;
                     case LOSSES -> ClusterStoreSimulation::tellLosses;
                     default -> ClusterSimulationMain::runCluster;
                 };
@@ -39,10 +42,15 @@ final class ClusterSimulationMain {
         SimulationLauncher.run(option, simulation, others);
     }
 
-    /** Gives one in four random seeds to the simulation of the membership. */
+    /**
+     * Gives one in four random seeds to the simulation of the membership, and one in eight to
+     * healing.
+     */
     private static void runCluster(long seed, SimulationTrace trace) throws IOException {
         if (seed >= FIRST_SEED_WITH_MEMBERSHIP && seed % 4 == 3) {
             MembershipSimulation.run(seed, trace);
+        } else if (seed >= FIRST_SEED_WITH_HEALING && seed % 8 == 1) {
+            ClusterStoreSimulation.tellHealing(seed, trace);
         } else {
             ClusterStoreSimulation.tell(seed, trace);
         }

@@ -90,6 +90,11 @@ final class ClusterStoreSimulation {
         new ClusterStoreSimulation(seed, trace).runWithLosses(1 + Math.floorMod(seed, 3));
     }
 
+    /** Runs only the corruption of replicas, amid the other faults. */
+    static void tellHealing(long seed, SimulationTrace trace) throws IOException {
+        new ClusterStoreSimulation(seed, trace).runWithCorruption();
+    }
+
     /** Returns true for half of the even seeds and half of the odd seeds. */
     static boolean compresses(long seed) {
         return Long.bitCount(seed) % 2 == 1;
@@ -167,6 +172,41 @@ final class ClusterStoreSimulation {
             clients.forget();
             oldDisks.setBack();
         }
+    }
+
+    private void runWithCorruption() throws IOException {
+        for (SimulatedServer server : servers) {
+            server.start(DiskFault.NONE);
+        }
+        awaitMoves();
+        awaitCleanup();
+        hasLostDisk = true; // a lost disk could take the last intact copy of an entry
+        CorruptionScenario corruption = new CorruptionScenario(world, network, servers);
+        for (int i = world.random().nextInt(MAX_TROUBLES); i >= 0; i--) {
+            for (int left = world.random().nextInt(5); left >= 0; left--) {
+                corruption.corrupt();
+            }
+            pass(world.random().nextLong(1_500) * MILLI);
+            injectFault();
+            pass(world.random().nextLong(1_500) * MILLI);
+        }
+        stopFaults();
+        pass(60 * STEP);
+        corruption.suspectAll();
+        pass(20 * STEP);
+        await("the corruption is healed", corruption::unhealed);
+        pass(160 * STEP); // replicas retry their failed reads
+        for (SimulatedServer server : servers) {
+            if (corruption.needsEmptyDisk(server)) {
+                server.loseDisk();
+                server.startNow();
+            }
+        }
+        requireProgress();
+        settle();
+        clients.check();
+        requireErased();
+        corruption.verify();
     }
 
     /** Runs only the scenario of {@link #acceptLosses}, on a new cluster. */

@@ -63,6 +63,16 @@ final class ClusterStoreSimulationTest {
                 RandomTestSeeds.from(0, 1, 3));
     }
 
+    @Test
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    @SystemTest
+    void withCorruptionOnThreeNodes_replicasHealEachOther() {
+        SimulationRun.assertPasses(
+                ClusterSimulationMain.HEALING,
+                ClusterStoreSimulation::tellHealing,
+                RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS, 3));
+    }
+
     private static void simulate(LongStream seeds) {
         SimulationRun.assertPasses(
                 ClusterSimulationMain.CLUSTER, ClusterStoreSimulation::tell, seeds);

@@ -30,7 +30,7 @@ final class BlockedTombstoneFinder {
     private static final String REMEDY_ALONE =
             "Stop the server and run `sierradb repair` with --from TARGET or --accept-loss";
     private static final String REMEDY_IN_CLUSTER =
-            "Restart this node with an empty data directory while the other nodes are up";
+            "Run `sierradb cluster status` to see whether this node can heal the segment";
 
     private final BucketFiles files;
     private final BucketIndex index;

@@ -44,6 +44,7 @@ public final class Bucket implements AutoCloseable {
 
     private final int bucketId;
     private final Map<Integer, PartitionLog> logs;
+    private final List<Integer> partitionIds;
     @Published private volatile DamageNotes notes;
     private final IndexOptions options;
 
@@ -51,6 +52,8 @@ public final class Bucket implements AutoCloseable {
     private final ReadWriteLock swapping = new ReentrantReadWriteLock();
 
     @Published private volatile @Nullable PartitionRemoval removal;
+
+    @Published private volatile @Nullable BucketReopening reopening;
 
     /** The result of recovery, or null if recovery failed with an unexpected exception. */
     @Published private volatile @Nullable RecoveredBucket recovered;
@@ -179,6 +182,7 @@ public final class Bucket implements AutoCloseable {
             IndexOptions options) {
         this.bucketId = bucketId;
         this.logs = logs;
+        this.partitionIds = logs.keySet().stream().sorted().toList();
         this.notes = notes;
         this.options = options;
         this.recovered = recovered;
@@ -205,6 +209,11 @@ public final class Bucket implements AutoCloseable {
 
     public int bucketId() {
         return bucketId;
+    }
+
+    @Internal
+    public List<Integer> partitionIds() {
+        return partitionIds;
     }
 
     /** Returns the number of segments at recovery, including the open segment. */
@@ -368,6 +377,21 @@ public final class Bucket implements AutoCloseable {
         return last == null || last.isDone() ? null : last;
     }
 
+    RecoveredBucket recovered() {
+        return Objects.requireNonNull(recovered);
+    }
+
+    void request(BucketReopening requested) {
+        reopening = requested;
+    }
+
+    /** Returns the reopening that healing waits for, or null. */
+    @Internal
+    public @Nullable BucketReopening reopening() {
+        BucketReopening last = reopening;
+        return last == null || last.isDone() ? null : last;
+    }
+
     /** Runs a read, during which the bucket keeps its store. */
     @Internal
     public <T> T read(MappedPages.Read<T> read) throws IOException {
@@ -407,29 +431,36 @@ public final class Bucket implements AutoCloseable {
         }
     }
 
-    /** Replaces the closed store. Only the logs of the {@code removed} partitions may differ. */
-    void reopen(Set<Integer> removed) throws IOException {
+    /**
+     * Replaces the closed store. Only the {@code changed} and offline partitions may have other
+     * logs.
+     */
+    void reopen(Set<Integer> changed) throws IOException {
         RecoveredBucket before = Objects.requireNonNull(recovered);
         RecoveredBucket after = before.recoverAgain(options);
         try {
             for (PartitionLog log : after.logs().values()) {
                 PartitionLog previous =
                         Objects.requireNonNull(before.logs().get(log.partitionId()));
-                if (removed.contains(log.partitionId())) {
+                if (changed.contains(log.partitionId())
+                        || previous.damage() != null
+                        || log.damage() != null) {
                     deadlines.forget(log.partitionId());
                 } else if (log.lastLogIndex() != previous.lastLogIndex()) {
                     throw new IOException(
-                            "compaction has changed the log of partition " + log.partitionId());
+                            "reopening the bucket has changed the log of partition "
+                                    + log.partitionId());
                 }
                 log.succeed(previous);
             }
-            state = new Open(after.open(_ -> {}, backPressure, deadlines));
+            BucketStore store = after.open(_ -> {}, backPressure, deadlines);
+            notes = after.notes();
+            recovered = after;
+            state = new Open(store);
         } catch (IOException | RuntimeException e) {
             after.close();
             throw e;
         }
-        notes = after.notes();
-        recovered = after;
     }
 
     /** Cancels loading, if it is in progress, without waiting for it to stop. */

@@ -301,6 +301,22 @@ public final class BucketArchive {
         refreshLink(segment);
     }
 
+    /** Renames a file over a locked segment's data file, unless the store is closed. */
+    void replace(SegmentId segment, String path) throws IOException {
+        beforeErasing(segment.segmentNumber());
+        change(() -> {
+            device.createDirectories(segment.directory());
+            ArchiveNotes.beforeReplacing(device, segment);
+            device.rename(path, segment.dataFile());
+        });
+    }
+
+    /** Returns true if cold storage is available, but lacks the segment's file. */
+    boolean hasLost(int segmentNumber) throws IOException {
+        ArchivedFile file = archived.get(segmentNumber);
+        return file != null && !file.exists(device);
+    }
+
     /** Makes readers reopen a replaced file, which releases the disk space of the old file. */
     void onReplaced(SegmentId segment) {
         files.mappings().invalidate(segment.dataFile());
@@ -344,7 +360,7 @@ public final class BucketArchive {
     }
 
     /** Verifies or deletes the segment's archived files that have {@link ArchiveNotes}. */
-    private void settle(SegmentId segment, BooleanSupplier isCancelled) throws IOException {
+    void settle(SegmentId segment, BooleanSupplier isCancelled) throws IOException {
         refreshLink(segment);
         if (!device.exists(segment.dataFile())) {
             pending.remove(segment.segmentNumber());

@@ -57,7 +57,12 @@ public final class BucketRecovery {
         for (int id = bucketId;
                 id < partitioning.partitionCount();
                 id += partitioning.bucketCount()) {
-            logs.put(id, new PartitionLog(id, damageListener::onPartitionFailed));
+            logs.put(
+                    id,
+                    new PartitionLog(
+                            id,
+                            /* isReplica= */ quorum != Quorum.ALONE,
+                            damageListener::onPartitionFailed));
         }
         this.notes = DamageNotes.read(files.device(), bucketId, logs.keySet());
         this.lastSegment = new LastSegmentFinder(files, bucketId, logs.size(), notes);
@@ -200,7 +205,9 @@ public final class BucketRecovery {
 
     private void fail(int partitionId, String damage) {
         PartitionLog log = logs.get(partitionId);
-        if (log != null) {
+        if (log != null && notes.areLost()) {
+            log.failWithUnknownEnd(damage);
+        } else if (log != null) {
             log.fail(damage);
         }
     }

@@ -107,6 +107,9 @@ final class BucketWriter implements AutoCloseable {
      */
     private boolean rollingOver;
 
+    /** See {@link HealableBucket#keepSegmentOpen}. */
+    @Published private volatile boolean keepsSegmentOpen;
+
     /** Why the last attempt to create a segment failed, or null if it succeeded. */
     @Published private volatile @Nullable Shortage rollShortage;
 
@@ -382,6 +385,9 @@ final class BucketWriter implements AutoCloseable {
     private @Nullable Failure rollOver(
             long neededBytes, boolean releasesSpace, @Nullable DiskReserve reserve)
             throws IOException {
+        if (keepsSegmentOpen && !rollingOver) {
+            return backPressure(Cause.UNCOMMITTED);
+        }
         Failure rejection = makeAllDurable();
         if (rejection != null) {
             return rejection;
@@ -438,6 +444,11 @@ final class BucketWriter implements AutoCloseable {
         }
         sealConfirmedSegments();
         return null;
+    }
+
+    /** Any thread. */
+    void keepSegmentOpen(boolean keepsOpen) {
+        keepsSegmentOpen = keepsOpen;
     }
 
     /** Records why no segment can be created, logging each reason only once. */

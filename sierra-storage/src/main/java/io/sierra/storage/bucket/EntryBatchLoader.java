@@ -126,7 +126,7 @@ final class EntryBatchLoader {
             if (frame == null || !holds(frame, request.partitionId, next)) {
                 break; // compaction has merged frames since the segment was scanned
             }
-            EncodedEntry entry = SegmentEntryIndex.entryAt(frame);
+            EncodedEntry entry = EncodedEntry.copyOf(frame);
             entries.add(entry);
             bytes += entry.lengthBytes();
             next = entry.lastLogIndex() + 1;

@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.protocol.internal.Internal;
 import java.util.Arrays;
 import java.util.Collections;
 import org.agrona.collections.IntArrayList;
@@ -10,7 +11,8 @@ import org.agrona.collections.LongArrayList;
  * Offsets ascend and are multiples of 8, so each entry stores only its offset within a 512 KiB
  * page, and each page is recorded once with its first entry.
  */
-final class EntryOffsetIndex {
+@Internal
+public final class EntryOffsetIndex {
     private static final int ALIGNMENT_BITS = 3;
     private static final int PAGE_BITS = Character.SIZE + ALIGNMENT_BITS;
 
@@ -38,7 +40,7 @@ final class EntryOffsetIndex {
     }
 
     /** Adds a frame that covers all entries from {@code logIndex} to {@code lastLogIndex}. */
-    void put(long logIndex, long lastLogIndex, long fileOffset) {
+    public void put(long logIndex, long lastLogIndex, long fileOffset) {
         assert fileOffset % (1 << ALIGNMENT_BITS) == 0 : fileOffset;
         boolean followsGap = logIndex > endIndex(); // entries were lost
         if (logIndex < firstIndex || followsGap) {
@@ -79,7 +81,7 @@ final class EntryOffsetIndex {
         }
     }
 
-    boolean has(long logIndex) {
+    public boolean has(long logIndex) {
         return logIndex >= firstIndex && logIndex < endIndex();
     }
 
@@ -99,12 +101,12 @@ final class EntryOffsetIndex {
     }
 
     /** Returns the file offset of an entry for which {@link #has} is true. */
-    long fileOffset(long logIndex) {
+    public long fileOffset(long logIndex) {
         return fileOffsets(logIndex, logIndex, 1)[0];
     }
 
     /** Returns the offsets of the frames from an existing entry up to {@code lastIndex}. */
-    long[] fileOffsets(long logIndex, long lastIndex, int maxCount) {
+    public long[] fileOffsets(long logIndex, long lastIndex, int maxCount) {
         int first = positionOf(logIndex);
         int last = positionOf(Math.min(lastIndex, endIndex() - 1));
         int found = Collections.binarySearch(pageStarts, first);

@@ -257,7 +257,7 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     }
 
     private void failAll(String problem) {
-        logs.values().forEach(log -> log.fail(problem));
+        logs.values().forEach(log -> log.failWithUnknownEnd(problem));
     }
 
     /** Applies all entries and returns the offset at which the log continues. */
@@ -352,12 +352,12 @@ final class LastSegmentRecovery implements LogWalk.Listener {
         log.publish();
         String loss = walk.lossOf(log.partitionId());
         if (loss != null) {
-            log.fail(loss);
+            log.failWithUnknownEnd(loss);
         }
         if (isReplicated && firstDoubt != null) {
-            log.fail(firstDoubt); // a lost promise leaves no gap in the log
+            log.failWithUnknownEnd(firstDoubt); // a lost promise leaves no gap in the log
         }
-        walk.doubtsOf(log.partitionId()).forEach(doubt -> log.fail(doubt.problem()));
+        walk.doubtsOf(log.partitionId()).forEach(doubt -> log.failWithUnknownEnd(doubt.problem()));
     }
 
     /** Reports a torn tail, which will be overwritten with zeros. */

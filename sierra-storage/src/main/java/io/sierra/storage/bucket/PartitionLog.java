@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -49,11 +50,26 @@ final class PartitionLog {
 
     @Published private volatile @Nullable String damage;
 
+    /** Whether an offline partition can be healed from other replicas. */
+    private final boolean isReplica;
+
+    /**
+     * True if recovery may have missed the log's last entries or a promise. Set before publication.
+     */
+    private boolean hasUnknownEnd;
+
+    private final AtomicInteger failures = new AtomicInteger();
+
     /** True if an entry with events was ever appended, even if that entry was later replaced. */
     @Published private volatile boolean hasHadEvents;
 
     /** Creates an empty log. {@code onFailure} gets the partition id when it goes offline. */
     PartitionLog(int partitionId, IntConsumer onFailure) {
+        this(partitionId, /* isReplica= */ false, onFailure);
+    }
+
+    PartitionLog(int partitionId, boolean isReplica, IntConsumer onFailure) {
+        this.isReplica = isReplica;
         this.entries = new LogFollower<>(partitionId);
         this.onFailure = onFailure;
     }
@@ -123,15 +139,40 @@ final class PartitionLog {
 
     /** Takes the partition offline. The first reason is kept. */
     void fail(String reason) {
+        failures.incrementAndGet();
+        suspend(reason);
+    }
+
+    /** Like {@link #fail}, for corruption that recovery has found in the open segment. */
+    void failWithUnknownEnd(String reason) {
+        hasUnknownEnd = true;
+        fail(reason);
+    }
+
+    /**
+     * Returns true if the log cannot continue without a repair of the open segment or its
+     * checkpoint.
+     */
+    boolean hasUnknownEnd() {
+        return isReplica ? hasUnknownEnd : damage != null;
+    }
+
+    /** Counts the calls of {@link #fail}, each of which may have left an index incomplete. */
+    int failures() {
+        return failures.get();
+    }
+
+    /** Takes the partition offline while a segment is healed. The first reason is kept. */
+    void suspend(String reason) {
         if (damage == null) {
             damage = reason;
             onFailure.accept(partitionId());
         }
     }
 
-    /** Returns true if the log has no committed entry and no known corruption. */
+    /** Returns true if the log is known to have no committed entry. */
     boolean isEmpty() {
-        return entries.confirmedIndex() == 0 && damage == null;
+        return entries.confirmedIndex() == 0 && !hasUnknownEnd();
     }
 
     /** Returns true if the log has ever had events, committed or not. Any thread. */
@@ -141,7 +182,7 @@ final class PartitionLog {
 
     /** Returns the committed position, for the checkpoint of a new segment. */
     Checkpoint.Position confirmedPosition() {
-        return entries.confirmedPosition(damage != null);
+        return entries.confirmedPosition(hasUnknownEnd());
     }
 
     /** Returns why the entry does not continue this log, or null if it does. */
@@ -229,7 +270,7 @@ final class PartitionLog {
     void registerWith(LogWalk walk) {
         walk.followInto(entries);
         String known = damage;
-        if (known != null) {
+        if (known != null && hasUnknownEnd()) {
             walk.noteLoss(partitionId(), known);
         }
     }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -96,6 +97,9 @@ final class PendingTombstones {
 
     /** When each tombstone in {@link #done} was last applied, keyed by partition and number. */
     private final Map<Long, Long> doneMillis = new HashMap<>();
+
+    /** By partition, the exclusive end of the numbers of the tombstones applied since startup. */
+    private final Map<Integer, Long> appliedEnds = new ConcurrentHashMap<>();
 
     private boolean isInBatch;
 
@@ -294,6 +298,16 @@ final class PendingTombstones {
         return numbers;
     }
 
+    /** Returns the number after the partition's highest tombstone applied since startup, or 0. */
+    long appliedEnd(int partitionId) {
+        return appliedEnds.getOrDefault(partitionId, 0L);
+    }
+
+    /** Returns the committed tombstones that are in effect. */
+    Erasures confirmed() {
+        return confirmed;
+    }
+
     /** Returns the pending tombstones in commit order. */
     synchronized List<Erasure> all() {
         return waiting.values().stream().map(PendingEntry::tombstone).toList();
@@ -308,6 +322,9 @@ final class PendingTombstones {
         blockReasons.clear();
         blocked.forEach((tombstone, reason) -> blockReasons.put(keyOf(tombstone), reason));
         for (Erasure tombstone : carriedOut) {
+            if (tombstone.number() < AHEAD_OF_LOG) {
+                appliedEnds.merge(tombstone.partitionId(), tombstone.number() + 1, Math::max);
+            }
             waiting.remove(keyOf(tombstone));
             done.add(new AppliedEntry(tombstone, nowMillis));
             doneMillis.put(keyOf(tombstone), nowMillis);

@@ -22,7 +22,6 @@ import io.sierra.storage.segment.ReplicaState;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -354,12 +353,7 @@ public final class ReplicatedLogs implements AutoCloseable {
         if (reader.kind() != FrameKind.ERASED) {
             return reader.kind() == FrameKind.GONE ? Features.EXPIRED : null;
         }
-        boolean hasExpired = false;
-        reader.rewindEvents();
-        while (!hasExpired && reader.nextEvent()) {
-            hasExpired = reader.isExpired();
-        }
-        return hasExpired ? Features.EXPIRED : Features.ERASURES;
+        return reader.hasExpiredEvent() ? Features.EXPIRED : Features.ERASURES;
     }
 
     private boolean tryEnable(String feature) {
@@ -520,22 +514,14 @@ public final class ReplicatedLogs implements AutoCloseable {
             return entry;
         }
         reader.standAt(reader.segment(), MemorySegment.ofArray(entry.frame()), 0);
-        if (!confirmed.concernAny(reader)) {
-            return entry;
-        }
-        ByteBuffer bytes = ByteBuffer.allocate(entry.lengthBytes()).order(ByteOrder.LITTLE_ENDIAN);
-        eraser.putWithout(
-                reader,
-                confirmed::erase,
-                confirmed::expire,
-                /* lengthBytes= */ 0,
-                bytes,
-                new FrameStamp(reader.segment(), 0, 0, 0));
-        return EncodedEntry.copyOf(bytes, 0);
+        return confirmed.concernAny(reader)
+                ? eraser.copyWithout(reader, confirmed::erase, confirmed::expire)
+                : entry;
     }
 
     /** Closes the cached segment files, because they may have been replaced. */
-    void forgetFiles() throws IOException {
+    @Internal
+    public void forgetFiles() throws IOException {
         history.reset();
     }
 

@@ -28,6 +28,7 @@ import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -193,7 +194,7 @@ final class SegmentCompactor implements AutoCloseable {
         for (PartitionLog log : logs) {
             try {
                 MappedPages.read(() -> readTombstones(log.partitionId(), reader, openSegment));
-            } catch (CorruptSegmentException | PartitionFailedException e) {
+            } catch (CorruptSegmentException | NoSuchFileException | PartitionFailedException e) {
                 if (hasTombstones) {
                     log.fail("a tombstone cannot be read: " + e.getMessage());
                 }

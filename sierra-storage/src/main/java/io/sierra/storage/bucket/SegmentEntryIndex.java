@@ -7,7 +7,6 @@ import io.sierra.storage.log.SegmentEnd;
 import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.DamagedRange;
 import io.sierra.storage.segment.EncodedEntry;
-import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameReader.Verdict;
 import io.sierra.storage.segment.FrameSearch;
@@ -15,8 +14,6 @@ import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -249,7 +246,7 @@ final class SegmentEntryIndex implements AutoCloseable {
         if (entrySearch.lookExactly(offset) != Verdict.VALID) {
             throw entrySearch.problemAt(offset);
         }
-        return entryAt(entrySearch.frame());
+        return EncodedEntry.copyOf(entrySearch.frame());
     }
 
     private EntryOffsetIndex entriesOf(int partitionId) {
@@ -259,19 +256,6 @@ final class SegmentEntryIndex implements AutoCloseable {
                     "the segment has no log entry of partition " + partitionId);
         }
         return entries;
-    }
-
-    /** Copies the reader's current entry, without the padding of a run. */
-    static EncodedEntry entryAt(FrameReader frame) {
-        if (frame.kind() == FrameKind.GONE) {
-            return EncodedEntry.ofGone(frame.hole());
-        }
-        if (frame.kind() == FrameKind.LOST) {
-            return EncodedEntry.ofLost(frame.hole());
-        }
-        ByteBuffer bytes = ByteBuffer.allocate(frame.storedBytes()).order(ByteOrder.LITTLE_ENDIAN);
-        frame.copyFrame(bytes);
-        return new EncodedEntry(bytes.array());
     }
 
     void closeQuietly() {

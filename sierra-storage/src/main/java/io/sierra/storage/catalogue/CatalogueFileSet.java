@@ -74,6 +74,19 @@ final class CatalogueFileSet implements AutoCloseable {
                     : files.getLast().id().end();
         }
 
+        /** Returns the number of events that the files count, including expired events. */
+        long countedSequences() {
+            return files.stream()
+                    .flatMap(file -> file.summaryRows().stream())
+                    .mapToLong(row ->
+                            switch (row.kind()) {
+                                case PARTITION -> row.value(1);
+                                case EXPIRED -> row.value(0);
+                                default -> 0;
+                            })
+                    .sum();
+        }
+
         /** Returns the exclusive end of the sequences that the files cover, by partition. */
         Map<Integer, Long> sequenceEnds() {
             Map<Integer, Long> ends = new HashMap<>();

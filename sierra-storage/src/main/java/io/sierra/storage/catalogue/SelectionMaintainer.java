@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  */
 final class SelectionMaintainer implements SelectionIndex.Maintainer, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SelectionMaintainer.class);
-    private static final String SUFFIX = ".sel";
+    static final String SUFFIX = ".sel";
     private static final String CATALOGUE_SUFFIX = ".cidx";
 
     private final Device device;

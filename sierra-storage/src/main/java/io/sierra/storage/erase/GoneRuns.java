@@ -137,7 +137,8 @@ public final class GoneRuns {
     }
 
     /** Returns the highest version of each stream in the entry. */
-    private static List<LostEntries.Versions> versionsOf(FrameReader entry) {
+    @Internal
+    public static List<LostEntries.Versions> versionsOf(FrameReader entry) {
         if (entry.kind() == FrameKind.GONE) {
             return entry.lostVersions();
         }

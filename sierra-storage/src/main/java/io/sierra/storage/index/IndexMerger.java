@@ -163,6 +163,17 @@ final class IndexMerger implements AutoCloseable {
         });
     }
 
+    /** See {@link BucketIndex#refreshRunOf}. */
+    boolean refreshRunOf(int segment) throws IOException {
+        return lanes.merge(
+                (_, free) -> free.stream().filter(range -> range.contains(segment)).findFirst(),
+                range -> isFresh(range, segment) || (rewriteRun(range) && isFresh(range, segment)));
+    }
+
+    private boolean isFresh(SegmentRange table, int segment) throws IOException {
+        return table.length() == 1 || !replacer.staleIn(table).contains(segment);
+    }
+
     private boolean isHalfStale(IndexTable run) throws IOException {
         Set<Integer> stale = replacer.staleIn(run.segments());
         if (stale.isEmpty()) return false;

@@ -184,7 +184,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
                     : reader;
         } catch (CorruptSegmentException e) {
             throw reported(e, location);
-        } catch (NoSuchFileException e) {
+        } catch (NoSuchFileException | UnreachableException e) {
             onCorruptFrame.accept(location);
             throw e;
         }

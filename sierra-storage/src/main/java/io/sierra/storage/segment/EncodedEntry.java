@@ -61,6 +61,20 @@ public final class EncodedEntry {
         return new EncodedEntry(frame);
     }
 
+    /** Copies the reader's current entry, without the padding of a run. */
+    @Internal
+    public static EncodedEntry copyOf(FrameReader frame) {
+        if (frame.kind() == FrameKind.GONE) {
+            return ofGone(frame.hole());
+        }
+        if (frame.kind() == FrameKind.LOST) {
+            return ofLost(frame.hole());
+        }
+        ByteBuffer bytes = ByteBuffer.allocate(frame.storedBytes()).order(ByteOrder.LITTLE_ENDIAN);
+        frame.copyFrame(bytes);
+        return new EncodedEntry(bytes.array());
+    }
+
     /** Encodes a range of expired entries as a frame of minimal length. */
     public static EncodedEntry ofGone(LostEntries run) {
         int length = (int) run.lengthBytes();
@@ -101,9 +115,16 @@ public final class EncodedEntry {
 
     /** Decodes the range of lost or expired entries that this frame stands for. */
     public LostEntries run() {
-        FrameReader reader = new FrameReader(PLACEHOLDER_SEGMENT, "a run", MemorySegment.NULL);
+        return reader().hole();
+    }
+
+    /** Returns a new reader that is positioned on this entry. */
+    @Internal
+    public FrameReader reader() {
+        FrameReader reader =
+                new FrameReader(PLACEHOLDER_SEGMENT, "a log entry", MemorySegment.NULL);
         reader.standAt(PLACEHOLDER_SEGMENT, MemorySegment.ofArray(frame()), 0);
-        return reader.hole();
+        return reader;
     }
 
     /** Returns a copy for which {@link #mayReuseVersions} is true. The mark is never stored. */

@@ -86,6 +86,21 @@ public final class FrameEraser {
         return contentEnd;
     }
 
+    /** Returns the reader's entry without the matching events' contents, and without padding. */
+    @Internal
+    public EncodedEntry copyWithout(
+            FrameReader frame, Predicate<FrameReader> isErased, Predicate<FrameReader> isExpired) {
+        ByteBuffer bytes = ByteBuffer.allocate(frame.storedBytes()).order(ByteOrder.LITTLE_ENDIAN);
+        putWithout(
+                frame,
+                isErased,
+                isExpired,
+                /* lengthBytes= */ 0,
+                bytes,
+                new FrameStamp(frame.segment(), 0, 0, 0));
+        return EncodedEntry.copyOf(bytes, 0);
+    }
+
     /** Copies a segment's checkpoint frame, and sets its time of last erasure. */
     public void putCheckpoint(
             FrameReader frame, long erasedNanos, ByteBuffer target, FrameStamp stamp) {

@@ -611,6 +611,18 @@ public final class FrameReader {
         return isFound;
     }
 
+    /** Returns true if any event of the frame {@link #isExpired}. Rewinds. */
+    @Internal
+    public boolean hasExpiredEvent() {
+        boolean isFound = false;
+        rewindEvents();
+        while (!isFound && nextEvent()) {
+            isFound = isExpired();
+        }
+        rewindEvents();
+        return isFound;
+    }
+
     /** Returns the zero-based index of the current event in the frame; -1 before the first. */
     public int eventIndex() {
         return eventIndex;

@@ -86,6 +86,21 @@ public record LostEntries(
                 List.of());
     }
 
+    /** Returns this range with another end. */
+    @Internal
+    public LostEntries upTo(long newLastLogIndex, long newEndSequence, int newDigest) {
+        return new LostEntries(
+                partitionId,
+                logIndex,
+                newLastLogIndex,
+                term,
+                firstSequence,
+                newEndSequence,
+                chain,
+                newDigest,
+                versions);
+    }
+
     /** Returns true if no entry followed the loss, so that the repair had to guess its end. */
     @Internal
     public boolean hasGuessedEnd() {

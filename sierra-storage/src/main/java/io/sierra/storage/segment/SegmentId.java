@@ -63,6 +63,13 @@ public record SegmentId(int bucketId, int segmentNumber, long storeSalt) {
         return number < Integer.MAX_VALUE ? (int) number : -1;
     }
 
+    /** Returns the number of the first segment whose data file a path or message names, or -1. */
+    @Internal
+    public static int numberInText(String text) {
+        int end = text.indexOf("data.evts") - 1;
+        return end < SEGMENT_DIGITS ? -1 : numberOf(text.substring(end - SEGMENT_DIGITS, end));
+    }
+
     public String directory() {
         return segmentsDirectory(bucketId) + "/" + padded(segmentNumber, SEGMENT_DIGITS);
     }

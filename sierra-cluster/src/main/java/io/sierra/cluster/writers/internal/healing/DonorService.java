@@ -1,0 +1,68 @@
+package io.sierra.cluster.writers.internal.healing;
+
+import io.sierra.cluster.routing.MessageReader;
+import io.sierra.cluster.routing.Sender;
+import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.healing.internal.EntryDonor;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Answers the requests of healing nodes, on a thread that exists only while requests arrive. */
+final class DonorService {
+    private static final Logger LOG = LoggerFactory.getLogger(DonorService.class);
+
+    /** Each node sends one request at a time. */
+    private static final int MAX_WAITING = 64;
+
+    private static final long IDLE_SECONDS = 30;
+
+    /** Ends with the idle thread, which frees the donor's scans. */
+    @SuppressWarnings("ThreadLocalUsage")
+    private final ThreadLocal<EntryDonor> donor;
+
+    private final Sender sender;
+    private final ThreadPoolExecutor thread;
+
+    DonorService(List<Bucket> buckets, Sender sender) {
+        this.sender = sender;
+        this.thread =
+                new ThreadPoolExecutor(
+                        1,
+                        1,
+                        IDLE_SECONDS,
+                        TimeUnit.SECONDS,
+                        new ArrayBlockingQueue<>(MAX_WAITING),
+                        Thread.ofPlatform().daemon().name("sierra-healing-donor").factory(),
+                        new ThreadPoolExecutor.DiscardPolicy());
+        this.thread.allowCoreThreadTimeOut(true);
+        this.donor = ThreadLocal.withInitial(() -> new EntryDonor(buckets));
+    }
+
+    /** Never blocks. A request that is dropped times out. */
+    void onRequest(int node, long number, MessageReader in) {
+        thread.execute(() -> {
+            var _ = sender.send(node, answer(node, number, in));
+        });
+    }
+
+    private byte[] answer(int node, long number, MessageReader in) {
+        try {
+            return HealingMessages.encodeReply(
+                    number, donor.get().supply(HealingMessages.decodeRequest(in)));
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("cannot supply log entries to node {}: {}", node, e.toString());
+            return HealingMessages.encodeFailure(number, String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Does not wait for the current request, which only reads files. */
+    void close() {
+        thread.shutdown();
+        thread.getQueue().clear();
+    }
+}

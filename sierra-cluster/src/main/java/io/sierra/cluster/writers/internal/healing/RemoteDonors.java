@@ -1,0 +1,117 @@
+package io.sierra.cluster.writers.internal.healing;
+
+import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.membership.Protocol;
+import io.sierra.cluster.routing.MessageReader;
+import io.sierra.cluster.routing.Sender;
+import io.sierra.storage.healing.internal.Donors;
+import io.sierra.storage.segment.EncodedEntry;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/** Fetches entries from the other nodes, within the rate limit for copies. */
+final class RemoteDonors implements Donors {
+    /** A donor may first have to scan a segment in cold storage. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    private static final long POLL_MILLIS = 100;
+
+    private final HealingService.Peers peers;
+    private final Sender sender;
+    private final long bytesPerSecond;
+    private final BooleanSupplier isCancelled;
+    private final Map<Long, BlockingQueue<MessageReader>> awaited = new ConcurrentHashMap<>();
+
+    RemoteDonors(
+            HealingService.Peers peers,
+            Sender sender,
+            long bytesPerSecond,
+            BooleanSupplier isCancelled) {
+        this.peers = peers;
+        this.sender = sender;
+        this.bytesPerSecond = bytesPerSecond;
+        this.isCancelled = isCancelled;
+    }
+
+    /**
+     * Asks the other nodes after the voters, because an offline replica misses moves of its
+     * partition.
+     */
+    @Override
+    public List<Integer> nodesFor(int partitionId) {
+        List<Integer> voters = peers.votersOf(partitionId);
+        return peers.others().stream()
+                .map(ClusterStatus.Member::index)
+                .sorted(Comparator.comparing(node -> !voters.contains(node)))
+                .toList();
+    }
+
+    @Override
+    public Reply fetch(int node, Request request) throws IOException {
+        requireDonor(node);
+        long start = System.nanoTime();
+        long number = ThreadLocalRandom.current().nextLong();
+        BlockingQueue<MessageReader> replies = new ArrayBlockingQueue<>(1);
+        awaited.put(number, replies);
+        try {
+            if (!sender.send(node, HealingMessages.encodeRequest(number, request))) {
+                throw new IOException("not reachable");
+            }
+            Reply reply = HealingMessages.decodeReply(await(node, replies, start));
+            long bytes = reply.entries().stream().mapToLong(EncodedEntry::lengthBytes).sum();
+            LockSupport.parkNanos(
+                    start + TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond - System.nanoTime());
+            return reply;
+        } finally {
+            awaited.remove(number);
+        }
+    }
+
+    private MessageReader await(int node, BlockingQueue<MessageReader> replies, long startNanos)
+            throws IOException {
+        try {
+            while (System.nanoTime() - startNanos < TIMEOUT.toNanos()) {
+                MessageReader reply = replies.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
+                if (reply != null) {
+                    return reply;
+                }
+                requireDonor(node);
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+        throw new IOException("no reply within %d seconds".formatted(TIMEOUT.toSeconds()));
+    }
+
+    private void requireDonor(int node) throws IOException {
+        if (isCancelled.getAsBoolean()) {
+            throw new IOException("this node is shutting down");
+        }
+        ClusterStatus.Member member =
+                peers.others().stream()
+                        .filter(other -> other.index() == node && other.takesPart())
+                        .findFirst()
+                        .orElseThrow(() -> new IOException("not reachable"));
+        if (member.protocol() < Protocol.WITH_HEALING) {
+            throw new IOException("needs an upgrade to release 0.9.0 or later");
+        }
+    }
+
+    /** Any thread. */
+    void onReply(long number, MessageReader in) {
+        BlockingQueue<MessageReader> replies = awaited.get(number);
+        if (replies != null) {
+            var _ = replies.offer(in);
+        }
+    }
+}

@@ -1,0 +1,215 @@
+package io.sierra.storage.bucket;
+
+import io.sierra.protocol.internal.Internal;
+import io.sierra.storage.catalogue.Catalogue;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.index.BucketIndex;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.segment.Checkpoint;
+import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.LostEntries;
+import io.sierra.storage.segment.SegmentHeader;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** The access that healing has to an open bucket, until the bucket is reopened. Thread-safe. */
+@Internal
+public final class HealableBucket {
+    private final Bucket bucket;
+    private final BucketStore store;
+    private final RecoveredBucket recovered;
+
+    /** The open segment, and the end of its written frames. */
+    public record OpenSegment(int number, long dataEnd) {}
+
+    /** Work that needs a segment's file to stay in place. */
+    public interface LockedWork {
+        void run() throws IOException;
+    }
+
+    private HealableBucket(Bucket bucket, BucketStore store) {
+        this.bucket = bucket;
+        this.store = store;
+        this.recovered = bucket.recovered();
+    }
+
+    /** Returns null unless the bucket is open. */
+    public static @Nullable HealableBucket of(Bucket bucket) {
+        return bucket.state() instanceof Bucket.Open(BucketStore store)
+                ? new HealableBucket(bucket, store)
+                : null;
+    }
+
+    public BucketStore store() {
+        return store;
+    }
+
+    public BucketFiles files() {
+        return recovered.files();
+    }
+
+    public Device device() {
+        return files().device();
+    }
+
+    public BucketIndex index() {
+        return store.index();
+    }
+
+    public Catalogue catalogue() {
+        return store.catalogue();
+    }
+
+    // ---- Partitions
+
+    public List<Integer> partitionIds() {
+        return bucket.partitionIds();
+    }
+
+    /** See {@link PartitionLog#hasUnknownEnd}. */
+    public boolean hasUnknownEnd(int partitionId) {
+        return log(partitionId).hasUnknownEnd();
+    }
+
+    /** See {@link PartitionLog#failures}. */
+    public int failuresOf(int partitionId) {
+        return log(partitionId).failures();
+    }
+
+    /** Takes partitions offline, also for the next startup. */
+    public void takeOffline(Collection<Integer> partitionIds, String reason) throws IOException {
+        for (int id : partitionIds) {
+            log(id).suspend(reason);
+            recovered.notes().add(id, reason);
+        }
+        recovered.notes().save();
+    }
+
+    private PartitionLog log(int partitionId) {
+        return Objects.requireNonNull(recovered.logs().get(partitionId));
+    }
+
+    // ---- Tombstones
+
+    /** Returns the committed tombstones that compaction has not applied, or has just applied. */
+    public Erasures pendingTombstones() {
+        return store.compactor().waiting().confirmed();
+    }
+
+    /** Returns the number from which compaction has completed none of a partition's tombstones. */
+    public long endOfCompactedTombstones(int partitionId) {
+        return Math.max(
+                store.nextErasure(partitionId),
+                store.compactor().waiting().appliedEnd(partitionId));
+    }
+
+    /** Returns the number below which compaction has completed all of a partition's tombstones. */
+    public long firstUncompactedTombstone(int partitionId) {
+        if (store.replicatedLogs().mayHaveLoss(partitionId)) {
+            return 0; // any tombstone may be lost
+        }
+        long end = endOfCompactedTombstones(partitionId);
+        return store.compactor().waiting().all().stream()
+                .filter(tombstone -> tombstone.partitionId() == partitionId)
+                .mapToLong(Erasure::number)
+                .reduce(end, Math::min);
+    }
+
+    /** See {@link TombstoneLookup#isLastVersion}. */
+    public boolean isLastVersion(LostEntries.Versions version) throws IOException {
+        return new TombstoneLookup(index(), store::damageOf)
+                .isLastVersion(version.keyHigh(), version.keyLow(), version.firstVersion());
+    }
+
+    // ---- Segments
+
+    public SegmentId segment(int number) {
+        return files().segment(store.bucketId(), number);
+    }
+
+    public OpenSegment openSegment() {
+        while (true) {
+            int segments = store.segments();
+            long dataEnd = store.writer().writtenEnd();
+            if (segments == store.segments()) {
+                return new OpenSegment(segments - 1, dataEnd);
+            }
+        }
+    }
+
+    /**
+     * Delays the next segment, whose checkpoint would permanently mark the logs with unknown ends.
+     */
+    public void keepSegmentOpen(boolean keepsOpen) {
+        store.writer().keepSegmentOpen(keepsOpen);
+    }
+
+    /** Returns true if a segment has no file. Throws during an outage of cold storage. */
+    public boolean isMissing(int number) throws IOException {
+        return !device().exists(segment(number).dataFile()) || store.archive().hasLost(number);
+    }
+
+    /** Returns a segment's header, or null if the header is corrupt or missing. */
+    public @Nullable SegmentHeader headerOf(int number) throws IOException {
+        try {
+            return isMissing(number)
+                    ? null
+                    : SegmentHeader.read(device(), segment(number), files().storeId());
+        } catch (CorruptSegmentException _) {
+            return null;
+        }
+    }
+
+    /** Returns a segment's checkpoint, or null if the checkpoint is corrupt or missing. */
+    public @Nullable List<Checkpoint.Position> checkpointOf(int number) throws IOException {
+        try {
+            return isMissing(number)
+                    ? null
+                    : SegmentEntryIndex.checkpoint(files(), store.bucketId(), number);
+        } catch (CorruptSegmentException _) {
+            return null;
+        }
+    }
+
+    /** Returns true if this many bytes can be written without the disk's reserve. */
+    public boolean hasSpace(long lengthBytes) throws IOException {
+        var _ = store.bulkWrites().decide(lengthBytes); // starts to free space, if space is short
+        return SegmentAllocator.hasSpace(device(), lengthBytes + SegmentAllocator.STEP_BYTES);
+    }
+
+    /** Keeps compaction, compression and cold storage away from a segment during the work. */
+    public void withLock(int number, BooleanSupplier isCancelled, LockedWork work)
+            throws IOException {
+        try (BucketArchive.SegmentLock _ = store.archive().lockSegment(number, isCancelled)) {
+            work.run();
+        }
+    }
+
+    /** Renames a file over a locked, sealed segment. Call {@link #completeReplacement} next. */
+    public void replace(int number, String path) throws IOException {
+        store.archive().replace(segment(number), path);
+    }
+
+    /** Makes a replacement durable, and deletes the outdated copies. Idempotent. */
+    public void completeReplacement(int number, BooleanSupplier isCancelled) throws IOException {
+        SegmentId segment = segment(number);
+        store.archive().onReplaced(segment);
+        store.compressor().afterCompaction(segment);
+        device().syncDirectory(segment.directory());
+        device().syncDirectory(SegmentId.bucketDirectory(store.bucketId()));
+        store.archive().settle(segment, isCancelled);
+    }
+
+    /** Asks the bucket thread to reopen the bucket. */
+    public BucketReopening requestReopening(BucketReopening.Changes changes) {
+        BucketReopening reopening = new BucketReopening(bucket, store, changes);
+        bucket.request(reopening);
+        return reopening;
+    }
+}

@@ -1,0 +1,333 @@
+package io.sierra.storage.healing.internal;
+
+import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.bucket.BucketReopening;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.HealableBucket;
+import io.sierra.storage.healing.internal.SegmentTask.Stage;
+import io.sierra.storage.internal.HealingStatus;
+import io.sierra.storage.internal.HealingStatus.Problem;
+import io.sierra.storage.internal.HealingStatus.Remedy;
+import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.segment.Checkpoint;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides which segments of a bucket need healing, and when its partitions return. Not thread-safe.
+ *
+ * <pre>
+ * step                                        after a crash
+ * check the segment twice                     the next read finds the corruption again
+ * write damage.json and healing.json          the partitions stay offline, and healing resumes
+ * fetch the entries, and write a copy         the copy is deleted
+ * rename the copy over the segment            either file exists; the segment is reindexed
+ * reindex the segment, if necessary           likewise
+ * clear damage.json, and reopen the bucket    the segment is checked and reindexed once more
+ * clear healing.json
+ * </pre>
+ */
+final class BucketHealer {
+    private static final Logger LOG = LoggerFactory.getLogger(BucketHealer.class);
+
+    /** How long a full open segment may stall the bucket while that segment awaits healing. */
+    private static final long KEEP_OPEN_MILLIS = 30_000;
+
+    private static final long RETRY_MILLIS = 1_000;
+
+    private final Bucket source;
+    private final HealingContext context;
+    private final SegmentTasks tasks;
+
+    /** For each offline partition, its count of failures when their causes were searched. */
+    private final Map<Integer, Integer> explainedFailures = new HashMap<>();
+
+    /** The store that {@link #explainedFailures} refers to, and the time when it was first seen. */
+    private @Nullable BucketStore store;
+
+    private long openedMillis;
+
+    /** The segment in which recovery has lost the end of a log, or -1. */
+    private int patchableSegment = -1;
+
+    private boolean patchesOpenSegment;
+    private @Nullable BucketReopening reopening;
+    private long nextReopeningMillis = Long.MIN_VALUE;
+    private long healedSegments;
+
+    BucketHealer(Bucket source, HealableBucket bucket, HealingContext context) throws IOException {
+        this.source = source;
+        this.context = context;
+        this.tasks = new SegmentTasks(bucket, context);
+        SegmentTaskRunner.deleteTemporaryFiles(bucket, tasks);
+    }
+
+    SegmentTasks tasks() {
+        return tasks;
+    }
+
+    /** Runs the next step of each task. Returns true if any task has advanced. */
+    boolean step(IntSupplier rewritesOfNode) throws IOException {
+        if (reopening != null && !reopening.isDone()) {
+            return false;
+        }
+        HealableBucket bucket = HealableBucket.of(source);
+        if (bucket == null || source.removal() != null) {
+            return false;
+        }
+        if (bucket.store().failure() != null) {
+            throw new IOException(
+                    "the bucket has stopped after a failed write, and needs a restart");
+        }
+        if (reopening != null) {
+            onReopened(bucket, reopening.failure());
+        }
+        explainOfflinePartitions(bucket);
+        boolean hasAdvanced = false;
+        for (SegmentTask task : tasks.all()) {
+            if (task.dueMillis <= context.now() && !context.isCancelled().getAsBoolean()) {
+                hasAdvanced |=
+                        run(
+                                task,
+                                new SegmentTaskRunner(
+                                        bucket,
+                                        tasks,
+                                        context,
+                                        rewritesOfNode.getAsInt(),
+                                        patchesOpenSegment));
+            }
+        }
+        if (!hasAdvanced && context.now() >= nextReopeningMillis) {
+            reopenIfReady(bucket);
+        }
+        return hasAdvanced;
+    }
+
+    private boolean run(SegmentTask task, SegmentTaskRunner runner) {
+        Stage before = task.stage;
+        try {
+            runner.run(task);
+        } catch (HealingException e) {
+            postpone(task, e.remedy(), e);
+        } catch (IOException | UncheckedIOException e) {
+            if (task.stage == Stage.SUSPECTED && e instanceof UnreachableException) {
+                tasks.dismiss(task); // an outage of cold storage is not corruption
+            } else {
+                postpone(task, Remedy.WAITING, e);
+            }
+        }
+        return task.stage != before;
+    }
+
+    private void postpone(SegmentTask task, Remedy remedy, Exception obstacle) {
+        if (task.postpone(remedy, String.valueOf(obstacle.getMessage()), context)) {
+            LOG.warn(
+                    "cannot heal segment {} of bucket {}: {}; `sierradb cluster status` shows the"
+                            + " next step",
+                    task.segment,
+                    source.bucketId(),
+                    obstacle.getMessage());
+        }
+    }
+
+    /**
+     * Creates the tasks for partitions that recovery, an index rebuild or an older release took
+     * offline.
+     */
+    private void explainOfflinePartitions(HealableBucket bucket) throws IOException {
+        int open = bucket.openSegment().number();
+        if (!bucket.store().equals(store)) {
+            patchableSegment = canRestoreLogEnds(bucket, open) ? open : -1;
+            store = bucket.store();
+            openedMillis = context.now();
+            explainedFailures.clear();
+        }
+        patchesOpenSegment = patchableSegment == open;
+        bucket.keepSegmentOpen(
+                patchesOpenSegment
+                        && context.now() - openedMillis < KEEP_OPEN_MILLIS
+                        && tasks.all().stream()
+                                .noneMatch(task -> task.segment == open && task.needsOperator()));
+        for (int id : bucket.partitionIds()) {
+            int failures = bucket.failuresOf(id);
+            String damage = bucket.store().damageOf(id);
+            if (damage == null
+                    || failures == explainedFailures.getOrDefault(id, 0)
+                    || isUnhealable(bucket, id)) {
+                continue;
+            }
+            if (bucket.hasUnknownEnd(id)) {
+                tasks.confirm(open, List.of(id), damage);
+            }
+            int named = SegmentId.numberInText(damage);
+            if (named >= 0 && named <= open) {
+                tasks.confirm(named, List.of(id), damage);
+            }
+            var _ = reindexGaps(bucket, id, damage);
+            explainedFailures.put(id, failures);
+        }
+    }
+
+    /** A log's end can be restored only from the segment in which recovery has lost that end. */
+    private boolean canRestoreLogEnds(HealableBucket bucket, int open) throws IOException {
+        if (source.notes().areLost()
+                || bucket.partitionIds().stream().noneMatch(bucket::hasUnknownEnd)) {
+            return false;
+        }
+        List<Checkpoint.Position> checkpoint = bucket.checkpointOf(open);
+        return checkpoint != null && checkpoint.stream().noneMatch(Checkpoint.Position::damaged);
+    }
+
+    private boolean isUnhealable(HealableBucket bucket, int partitionId) {
+        return bucket.hasUnknownEnd(partitionId) && !patchesOpenSegment;
+    }
+
+    /** Returns true if the indexes lack events of the partition. */
+    private boolean reindexGaps(HealableBucket bucket, int partitionId, String damage)
+            throws IOException {
+        Set<Integer> segments = IndexGaps.of(bucket, partitionId);
+        if (patchesOpenSegment) {
+            segments.remove(bucket.openSegment().number()); // the reopening reindexes that segment
+        }
+        for (int segment : segments) {
+            tasks.confirm(segment, List.of(partitionId), damage).isIndexStale = true;
+        }
+        return !segments.isEmpty();
+    }
+
+    private void reopenIfReady(HealableBucket bucket) throws IOException {
+        List<SegmentTask> ready =
+                tasks.all().stream().filter(task -> task.stage == Stage.READY).toList();
+        Map<Integer, Integer> healed = healedPartitions(bucket);
+        boolean isProgressing =
+                tasks.all().stream()
+                        .anyMatch(task ->
+                                task.isConfirmed()
+                                        && task.stage != Stage.READY
+                                        && task.remedy == Remedy.HEALING);
+        if (isProgressing || (ready.isEmpty() && healed.isEmpty())) {
+            return;
+        }
+        // Without a rewrite, the cause may remain, and the bucket must not reopen continually.
+        boolean hasRewritten = ready.stream().anyMatch(task -> task.fetchedEntries >= 0);
+        nextReopeningMillis =
+                context.now() + (hasRewritten ? RETRY_MILLIS : context.options().maxRetryMillis());
+        for (int id : healed.keySet()) {
+            if (bucket.failuresOf(id) > 0
+                    && reindexGaps(
+                            bucket, id, Objects.requireNonNull(bucket.store().damageOf(id)))) {
+                return;
+            }
+        }
+        if (isOpenSegmentRecoverable(bucket)) {
+            reopening =
+                    bucket.requestReopening(
+                            new BucketReopening.Changes(
+                                    healed,
+                                    ready.stream().map(task -> task.segment).toList(),
+                                    ready.stream()
+                                            .filter(task -> task.isCatalogueStale)
+                                            .mapToInt(task -> task.segment)
+                                            .min()
+                                            .orElse(Integer.MAX_VALUE),
+                                    ready.isEmpty() ? null : ready.getFirst().openSegmentCopy));
+        }
+    }
+
+    /**
+     * Returns the offline partitions that no unfinished task affects, with their counts of
+     * failures.
+     */
+    private Map<Integer, Integer> healedPartitions(HealableBucket bucket) {
+        Map<Integer, Integer> healed = new TreeMap<>();
+        for (int id : bucket.partitionIds()) {
+            if (bucket.store().damageOf(id) != null
+                    && !isUnhealable(bucket, id)
+                    && tasks.all().stream()
+                            .noneMatch(task ->
+                                    task.stage != Stage.READY && task.partitionIds.contains(id))) {
+                healed.put(id, explainedFailures.getOrDefault(id, 0));
+            }
+        }
+        return healed;
+    }
+
+    /** A corrupt open segment is sealed first, because only memory may have its promises. */
+    private boolean isOpenSegmentRecoverable(HealableBucket bucket) throws IOException {
+        int open = bucket.openSegment().number();
+        String problem = patchesOpenSegment ? null : SegmentScan.of(bucket, open).problem();
+        if (problem != null) {
+            tasks.confirm(open, List.of(), problem);
+        }
+        return problem == null;
+    }
+
+    private void onReopened(HealableBucket bucket, @Nullable String failure) throws IOException {
+        reopening = null;
+        tasks.retryAll();
+        for (SegmentTask task : tasks.all()) {
+            if (task.stage != Stage.READY) {
+                continue;
+            }
+            if (failure != null) {
+                postpone(
+                        tasks.confirm(task.segment, List.of(), task.problem),
+                        Remedy.WAITING,
+                        new IOException("the bucket cannot be reopened: " + failure));
+                continue;
+            }
+            tasks.remove(task);
+            if (task.fetchedEntries >= 0) {
+                healedSegments++;
+                LOG.warn(
+                        "healed segment {} of bucket {} with {} log entries from other replicas;"
+                                + " check the disk, which may be failing",
+                        task.segment,
+                        source.bucketId(),
+                        task.fetchedEntries);
+            }
+        }
+        // The reopened index no longer knows which merged indexes are stale.
+        tasks.all().stream()
+                .filter(task -> task.stage == Stage.INDEX_HEALED)
+                .forEach(task -> task.advanceTo(Stage.FILE_HEALED));
+        SegmentTaskRunner.deleteTemporaryFiles(bucket, tasks);
+        tasks.save();
+    }
+
+    HealingStatus status() {
+        List<Problem> problems = new ArrayList<>();
+        for (SegmentTask task : tasks.all()) {
+            if (task.stage != Stage.SUSPECTED) {
+                problems.add(task.describe(source.bucketId()));
+            }
+        }
+        HealableBucket bucket = HealableBucket.of(source);
+        if (bucket != null && bucket.store().equals(store)) {
+            List<Integer> unhealable =
+                    bucket.partitionIds().stream().filter(id -> isUnhealable(bucket, id)).toList();
+            if (!unhealable.isEmpty()) {
+                problems.add(
+                        new Problem(
+                                source.bucketId(),
+                                unhealable,
+                                Remedy.REPLACE_NODE,
+                                "the end of the log is unknown; the corruption: "
+                                        + source.damageOf(unhealable.getFirst())));
+            }
+        }
+        return new HealingStatus(healedSegments, problems);
+    }
+}

@@ -1,0 +1,244 @@
+package io.sierra.storage.healing.internal;
+
+import io.sierra.storage.bucket.HealableBucket;
+import io.sierra.storage.index.FrameLocation;
+import io.sierra.storage.internal.HealingStatus.Remedy;
+import io.sierra.storage.segment.Checkpoint.Position;
+import io.sierra.storage.segment.EncodedEntry;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.LostEntries;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows one partition's hash chain backward through a segment, and fetches the missing entries.
+ *
+ * <p>The direction matters. In the frames {@code 5, corrupt, 7}, the corrupt range may hold a
+ * replacement of entry 5 (rule D4) as well as entry 6. Only the digest in entry 6 shows whether the
+ * intact entry 5 belongs to the log.
+ */
+final class ChainTrace {
+    private final HealableBucket bucket;
+    private final ScannedFrames frames;
+    private final SegmentScan scan;
+
+    /** If the checkpoint is corrupt: the previous segments back to an intact checkpoint. */
+    private final List<ScannedFrames> predecessors;
+
+    private final int partitionId;
+
+    /** For each fragment on the chain, its last index on the chain. */
+    private final Map<ChainFragment, Long> kept = new HashMap<>();
+
+    /** The end of the entry that the chain demands next. That entry precedes {@link #offset}. */
+    private Position position;
+
+    private long offset;
+    private boolean hasFetched;
+    private boolean startsInCorruptRange;
+
+    ChainTrace(
+            HealableBucket bucket,
+            ScannedFrames frames,
+            List<ScannedFrames> predecessors,
+            Position end) {
+        this.bucket = bucket;
+        this.frames = frames;
+        this.scan = frames.scan();
+        this.predecessors = predecessors;
+        this.partitionId = end.partitionId();
+        this.position = end;
+        this.offset = scan.dataEnd();
+    }
+
+    /**
+     * Passes the intact entries. Returns true at the segment's start, and false at a missing entry.
+     */
+    boolean followIntactEntries() throws IOException {
+        List<Position> checkpoint = scan.checkpoint();
+        Position start =
+                ChainFragment.positionIn(checkpoint == null ? List.of() : checkpoint, partitionId);
+        while (position.lastLogIndex() > start.lastLogIndex()) {
+            ChainFragment fragment = findIntact(frames, offset);
+            if (fragment == null) {
+                return continuesPredecessor();
+            }
+            // The entries after the segment's end are originals of the next segment's carried
+            // entries.
+            kept.put(
+                    fragment,
+                    offset == scan.dataEnd() && !hasFetched
+                            ? fragment.end().lastLogIndex()
+                            : position.lastLogIndex());
+            position = fragment.start();
+            offset = fragment.firstOffset();
+        }
+        if (!ChainFragment.isSame(position, start)) {
+            throw new HealingException(
+                    Remedy.REPLACE_NODE,
+                    "the log of partition %d does not continue the segment's checkpoint"
+                            .formatted(partitionId));
+        }
+        return true;
+    }
+
+    /**
+     * Ignores an older copy of the demanded entry, if the index points to a later, corrupt copy.
+     */
+    private @Nullable ChainFragment findIntact(ScannedFrames in, long beforeOffset)
+            throws IOException {
+        ChainFragment fragment = in.find(position, beforeOffset);
+        if (fragment == null || !in.read(fragment, position.lastLogIndex()).kind().hasEvents()) {
+            return fragment;
+        }
+        long location = indexedLocation(position.nextSequence() - 1);
+        boolean isIndexedInCorruptRange =
+                FrameLocation.segmentNumber(location) == scan.number()
+                        && scan.isCorruptAt(FrameLocation.fileOffset(location));
+        return isIndexedInCorruptRange
+                        && FrameLocation.pack(
+                                        in.scan().number(),
+                                        fragment.offsetOf(position.lastLogIndex()))
+                                < location
+                ? null
+                : fragment;
+    }
+
+    private boolean continuesPredecessor() throws IOException {
+        for (ScannedFrames earlier : predecessors) {
+            ChainFragment fragment = findIntact(earlier, Long.MAX_VALUE);
+            List<Position> checkpoint = earlier.scan().checkpoint();
+            Position known =
+                    fragment == null
+                            ? ChainFragment.positionIn(
+                                    checkpoint == null ? List.of() : checkpoint, partitionId)
+                            : ChainFragment.positionAfter(
+                                    earlier.read(fragment, position.lastLogIndex()));
+            if (ChainFragment.isSame(known, position)) {
+                position = known; // has the exact term
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Follows the rest of the chain, and adds the missing entries to a patch. */
+    void fetchMissingEntries(EntryFetcher fetcher, SegmentPatch patch) throws IOException {
+        while (!followIntactEntries()) {
+            ChainFragment previous = previousFragment();
+            EncodedEntry entry =
+                    withoutIntactPart(fetcher.fetch(position, estimateGapStart(previous)));
+            FrameReader frame = entry.reader();
+            if (belongsToPredecessor(frame)) {
+                position = ChainFragment.positionAfter(frame);
+                startsInCorruptRange = true;
+                return;
+            }
+            long location =
+                    frame.endSequence() > frame.firstSequence()
+                            ? indexedLocation(frame.firstSequence())
+                            : FrameLocation.NONE;
+            patch.add(
+                    entry,
+                    new SegmentPatch.Bounds(
+                            previous == null ? 0 : previous.firstOffset(),
+                            offset,
+                            FrameLocation.segmentNumber(location) == scan.number()
+                                    ? FrameLocation.fileOffset(location)
+                                    : -1));
+            position = Position.before(frame);
+            hasFetched = true;
+        }
+    }
+
+    /**
+     * Returns the last fragment with a lower index than the demanded entry, which must follow it.
+     */
+    private @Nullable ChainFragment previousFragment() {
+        for (ChainFragment fragment : scan.fragmentsOf(partitionId).reversed()) {
+            if (fragment.firstOffset() < offset
+                    && fragment.start().lastLogIndex() + 1 < position.lastLogIndex()) {
+                return fragment;
+            }
+        }
+        return null;
+    }
+
+    private Position estimateGapStart(@Nullable ChainFragment previous) {
+        if (previous == null) {
+            return ChainFragment.positionIn(
+                    Objects.requireNonNullElse(scan.checkpoint(), List.of()), partitionId);
+        }
+        return previous.end().lastLogIndex() < position.lastLogIndex()
+                ? previous.end()
+                : previous.start();
+    }
+
+    /** Cuts off the start of an expired run, as far as this replica has those entries. */
+    private EncodedEntry withoutIntactPart(EncodedEntry entry) throws IOException {
+        if (entry.logIndex() == entry.lastLogIndex()) {
+            return entry;
+        }
+        LostEntries run = entry.run();
+        Position intact = frames.lastWithin(run, offset);
+        for (int i = 0; intact == null && i < predecessors.size(); i++) {
+            intact = predecessors.get(i).lastWithin(run, Long.MAX_VALUE);
+        }
+        return intact == null
+                ? entry
+                : EncodedEntry.ofGone(
+                        run.from(
+                                intact.lastLogIndex() + 1, intact.nextSequence(), intact.digest()));
+    }
+
+    /**
+     * If the corruption spans two segments, only the index shows where the first segment ended. An
+     * entry without events goes to the first segment only if that file is missing, and so has
+     * space.
+     */
+    private boolean belongsToPredecessor(FrameReader entry) throws IOException {
+        if (predecessors.isEmpty()) {
+            return false;
+        }
+        boolean hasSequences = entry.endSequence() > entry.firstSequence();
+        if (!hasSequences && !predecessors.getFirst().scan().isMissing()) {
+            return false;
+        }
+        long location = indexedLocation(entry.endSequence() - 1);
+        return entry.endSequence() == 0
+                || (location != FrameLocation.NONE
+                        && FrameLocation.segmentNumber(location) < scan.number());
+    }
+
+    private long indexedLocation(long sequence) throws IOException {
+        long[] location = new long[1];
+        return bucket.index().locateSequences(partitionId, sequence, location, 1) == 1
+                ? location[0]
+                : FrameLocation.NONE;
+    }
+
+    /** Returns the partition's position at the segment's start, once the chain is whole. */
+    Position start() {
+        return position;
+    }
+
+    /** Returns true if the entry before {@link #start} is corrupt too. */
+    boolean startsInCorruptRange() {
+        return startsInCorruptRange;
+    }
+
+    /** Returns the offsets of the intact entries that were replaced, once the chain is whole. */
+    LongStream replacedOffsets() {
+        return scan.fragmentsOf(partitionId).stream()
+                .flatMapToLong(fragment ->
+                        LongStream.of(
+                                fragment.offsetsAfter(
+                                        kept.getOrDefault(
+                                                fragment, fragment.start().lastLogIndex()))));
+    }
+}

@@ -1,0 +1,111 @@
+package io.sierra.storage.healing.internal;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.sierra.storage.bucket.HealableBucket;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A bucket's {@code healing.json}: the segments whose healing is unfinished, and the rewrites of
+ * the last day. Older releases ignore the file, and keep the partitions of {@code damage.json}
+ * offline.
+ */
+final class HealingLog {
+    private static final Logger LOG = LoggerFactory.getLogger(HealingLog.class);
+    private static final long DAY_MILLIS = TimeUnit.DAYS.toMillis(1);
+
+    private final Device device;
+    private final String path;
+    private final InstantSource clock;
+    private Contents contents = new Contents(Map.of(), List.of());
+
+    /** Holder that loads Jackson only after corruption, to keep startup fast. */
+    private static final class Json {
+        static final ObjectMapper MAPPER =
+                new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+    }
+
+    record Rewrite(
+            @JsonProperty("segment") int segment, @JsonProperty("time_millis") long millis) {}
+
+    private record Contents(
+            @JsonProperty("segments") Map<Integer, List<Integer>> segments,
+            @JsonProperty("rewrites") List<Rewrite> rewrites) {
+        Contents {
+            segments = new TreeMap<>(segments);
+            rewrites = List.copyOf(rewrites);
+        }
+    }
+
+    /** Reads the file. If it is corrupt, any segment of an offline partition may be unfinished. */
+    HealingLog(HealableBucket bucket) throws IOException {
+        device = bucket.device();
+        clock = bucket.files().clock();
+        path = SegmentId.bucketDirectory(bucket.store().bucketId()) + "/healing.json";
+        if (!device.exists(path)) {
+            return;
+        }
+        try {
+            contents = Json.MAPPER.readValue(AtomicFile.read(device, path), Contents.class);
+        } catch (JsonProcessingException e) {
+            LOG.warn("{} cannot be parsed: {}", device.describe(path), e.getOriginalMessage());
+            List<Integer> offline =
+                    bucket.partitionIds().stream()
+                            .filter(id -> bucket.store().damageOf(id) != null)
+                            .toList();
+            Map<Integer, List<Integer>> all = new TreeMap<>();
+            for (int number = 0;
+                    !offline.isEmpty() && number < bucket.openSegment().number();
+                    number++) {
+                all.put(number, offline);
+            }
+            write(new Contents(all, List.of()));
+        }
+    }
+
+    /** Returns the affected partitions of each unfinished segment. */
+    Map<Integer, List<Integer>> segments() {
+        return contents.segments;
+    }
+
+    void setSegments(Map<Integer, List<Integer>> segments) throws IOException {
+        if (!segments.equals(contents.segments)) {
+            write(new Contents(segments, recentRewrites()));
+        }
+    }
+
+    List<Rewrite> recentRewrites() {
+        long now = clock.millis();
+        return contents.rewrites.stream()
+                .filter(rewrite -> Math.abs(now - rewrite.millis) < DAY_MILLIS)
+                .toList();
+    }
+
+    /**
+     * Counts a rewrite before it starts, so that a disk which crashes the node reaches the limit.
+     */
+    void addRewrite(int segment) throws IOException {
+        List<Rewrite> rewrites = new ArrayList<>(recentRewrites());
+        rewrites.add(new Rewrite(segment, clock.millis()));
+        write(new Contents(contents.segments, rewrites));
+    }
+
+    private void write(Contents changed) throws IOException {
+        device.requireLock();
+        AtomicFile.write(device, path, Json.MAPPER.writeValueAsBytes(changed));
+        contents = changed;
+    }
+}

@@ -1,0 +1,307 @@
+package io.sierra.storage.healing.internal;
+
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.Features;
+import io.sierra.storage.bucket.FeatureGate;
+import io.sierra.storage.bucket.HealableBucket;
+import io.sierra.storage.erase.SegmentEraser;
+import io.sierra.storage.internal.HealingStatus.Remedy;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.internal.FrameLayout;
+import io.sierra.storage.log.LogWalk;
+import io.sierra.storage.segment.Checkpoint.Position;
+import io.sierra.storage.segment.DamagedRange;
+import io.sierra.storage.segment.EncodedEntry;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameSearch;
+import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.SegmentHeader;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One attempt to write an intact copy of a corrupt segment. Intact entries of the logs keep their
+ * offsets.
+ *
+ * <p>The chains of a sealed segment end at the next checkpoint. The chains of the open segment end
+ * at their last frames, which proves nothing about the corrupt ranges. The fetched entries must
+ * therefore fill those ranges exactly.
+ */
+final class SegmentHealer implements AutoCloseable {
+    static final String TEMPORARY_PREFIX = "healing-";
+
+    private final HealableBucket bucket;
+    private final Device device;
+    private final SegmentScan scan;
+    private final @Nullable Successor successor;
+    private final ScannedFrames frames;
+    private final List<ScannedFrames> predecessors = new ArrayList<>();
+
+    /** The header and the checkpoint of the segment after a sealed segment. */
+    record Successor(SegmentHeader header, List<Position> checkpoint) {}
+
+    /**
+     * A verified and synced copy.
+     *
+     * @param matchesIndex true if each fetched transaction is at its indexed offset
+     * @param hasExpiredEvents true if fetched events are expired, which the catalogue may still
+     *     count
+     */
+    record Copy(String path, long fetchedEntries, boolean matchesIndex, boolean hasExpiredEvents) {}
+
+    /** Runs once all entries are fetched, before the segment is written. */
+    interface BeforeRewrite {
+        void run() throws IOException;
+    }
+
+    /** Prepares an attempt; {@code successor} is null for the open segment. */
+    SegmentHealer(HealableBucket bucket, SegmentScan scan, @Nullable Successor successor)
+            throws IOException {
+        this.bucket = bucket;
+        this.device = bucket.device();
+        this.scan = scan;
+        this.successor = successor;
+        this.frames = new ScannedFrames(device, scan);
+        SegmentScan earliest = scan;
+        while (earliest.checkpoint() == null && earliest.number() > 0) {
+            earliest = SegmentScan.of(bucket, earliest.number() - 1);
+            predecessors.add(new ScannedFrames(device, earliest));
+        }
+    }
+
+    /** Returns the partitions that lack entries in a sealed segment. */
+    Set<Integer> incompletePartitions() throws IOException {
+        Set<Integer> incomplete = new TreeSet<>();
+        for (Position end : successor == null ? List.<Position>of() : successor.checkpoint) {
+            if (!end.damaged() && !isWhole(end)) {
+                incomplete.add(end.partitionId());
+            }
+        }
+        return incomplete;
+    }
+
+    private boolean isWhole(Position end) throws IOException {
+        try {
+            return new ChainTrace(bucket, frames, predecessors, end).followIntactEntries();
+        } catch (HealingException _) {
+            return false; // writeCopy reports the obstacle
+        }
+    }
+
+    /** Writes the copy. The caller renames the copy, and deletes the other temporary files. */
+    Copy writeCopy(Donors donors, BeforeRewrite beforeRewrite) throws IOException {
+        requireHealable();
+        try (DeviceFile patchFile = device.create(temporaryPath("patch.tmp"))) {
+            List<ChainTrace> chains = new ArrayList<>();
+            SegmentPatch patch;
+            try (DeviceFile spool = device.create(temporaryPath("spool.tmp"))) {
+                patch = new SegmentPatch(bucket, scan, /* isSealed= */ successor != null, spool);
+                for (int id : bucket.partitionIds()) {
+                    EntryFetcher fetcher = new EntryFetcher(bucket, donors, id);
+                    chains.add(new ChainTrace(bucket, frames, predecessors, endOf(id, fetcher)));
+                    chains.getLast().fetchMissingEntries(fetcher, patch);
+                }
+                patchFile.setSize(scan.dataEnd());
+                patchFile.write(header(chains).encode(), 0);
+                patch.writeTo(patchFile, scan.checkpoint() == null ? checkpointOf(chains) : null);
+            }
+            device.delete(temporaryPath("spool.tmp"));
+            enable(patch.features());
+            beforeRewrite.run();
+            String path = temporaryPath(scan.number() + ".evts");
+            rewrite(patchFile, chains, path);
+            requireWholeLogs(path);
+            return new Copy(
+                    path,
+                    patch.entries(),
+                    patch.matchesIndex(),
+                    patch.features().contains(Features.EXPIRED));
+        }
+    }
+
+    private String temporaryPath(String name) {
+        return SegmentId.bucketDirectory(scan.segment().bucketId()) + "/" + TEMPORARY_PREFIX + name;
+    }
+
+    private void requireHealable() throws IOException {
+        if (successor == null && scan.checkpoint() == null) {
+            throw new HealingException(
+                    Remedy.REPLACE_NODE, "the open segment has lost its checkpoint");
+        }
+        if (successor != null && successor.checkpoint.stream().anyMatch(Position::damaged)) {
+            throw new HealingException(
+                    Remedy.REPLACE_NODE, "the next segment does not record the end of every log");
+        }
+        long neededBytes =
+                scan.dataEnd()
+                        + scan.damage().stream()
+                                .mapToLong(range -> range.end() - range.start())
+                                .sum();
+        if (!bucket.hasSpace(neededBytes)) {
+            throw new HealingException(
+                    Remedy.WAITING,
+                    "the disk needs %d MiB of free space beyond its reserve"
+                            .formatted((neededBytes >> 20) + 2));
+        }
+    }
+
+    private Position endOf(int partitionId, EntryFetcher fetcher) throws IOException {
+        if (successor != null) {
+            return ChainFragment.positionIn(successor.checkpoint, partitionId);
+        }
+        List<ChainFragment> intact = scan.fragmentsOf(partitionId);
+        for (DamagedRange range : scan.damage().reversed()) {
+            DamagedRange.Header header = range.entry();
+            if (header != null
+                    && header.partitionId() == partitionId
+                    && (intact.isEmpty() || intact.getLast().firstOffset() < range.start())) {
+                long index = header.lastLogIndex();
+                EncodedEntry last =
+                        fetcher.askAll(
+                                new Donors.Request(partitionId, index, /* digest= */ 0, index),
+                                entry -> frames.isOriginalOf(range, entry));
+                if (last == null) {
+                    throw new HealingException(
+                            Remedy.REPLACE_NODE,
+                            "no other replica has an identical copy of the last entry of partition "
+                                    + partitionId);
+                }
+                return ChainFragment.positionAfter(last.reader());
+            }
+        }
+        return intact.isEmpty()
+                ? ChainFragment.positionIn(Objects.requireNonNull(scan.checkpoint()), partitionId)
+                : intact.getLast().end();
+    }
+
+    private static List<Position> checkpointOf(List<ChainTrace> chains) {
+        return chains.stream()
+                .map(ChainTrace::start)
+                .filter(start -> start.lastLogIndex() > 0)
+                .toList();
+    }
+
+    /**
+     * A rebuilt header gets a later creation time than the original, so that nothing expires early.
+     */
+    private SegmentHeader header(List<ChainTrace> chains) throws IOException {
+        SegmentHeader intact = scan.header();
+        if (intact != null) {
+            return intact;
+        }
+        SegmentHeader rebuilt =
+                SegmentHeader.of(
+                        scan.segment(),
+                        bucket.files().storeId(),
+                        successor == null ? nowNanos() : successor.header.createdAtNanos(),
+                        scan.number() == 0 ? 0 : previousDataEnd(chains));
+        return scan.lostNumbers() == 0
+                ? rebuilt
+                : rebuilt.withLossAcceptedAt(nowNanos(), scan.lostNumbers());
+    }
+
+    /** If the previous segment may have lost its last frames, the result leaves space for them. */
+    private long previousDataEnd(List<ChainTrace> chains) throws IOException {
+        SegmentScan previous =
+                predecessors.isEmpty()
+                        ? SegmentScan.of(bucket, scan.number() - 1)
+                        : predecessors.getFirst().scan();
+        boolean isWhole =
+                previous.problem() == null
+                        && chains.stream().noneMatch(ChainTrace::startsInCorruptRange);
+        return isWhole
+                ? previous.dataEnd()
+                : FrameLayout.align(
+                        Math.max(previous.dataEnd(), bucket.files().segmentSizeBytes())
+                                + FrameReader.HEADER_BYTES);
+    }
+
+    private void enable(Set<String> features) throws IOException {
+        for (String feature : features) {
+            Failure refusal = bucket.files().features().allow(feature, /* isNew= */ false);
+            if (refusal != null) {
+                throw new IOException(
+                        "the store cannot enable the feature '%s' yet".formatted(feature));
+            }
+        }
+    }
+
+    private void rewrite(DeviceFile patch, List<ChainTrace> chains, String path)
+            throws IOException {
+        boolean isSealed = successor != null;
+        Set<Long> replaced =
+                isSealed
+                        ? chains.stream()
+                                .flatMapToLong(ChainTrace::replacedOffsets)
+                                .boxed()
+                                .collect(Collectors.toSet())
+                        : Set.of();
+        try (DeviceFile original =
+                scan.isMissing() ? null : device.openForReading(scan.segment().dataFile())) {
+            boolean wasPacked =
+                    original != null && original.isPacked() && original.compression() == null;
+            FeatureGate features = bucket.files().features();
+            boolean packs =
+                    isSealed
+                            && (wasPacked
+                                    || features.has(Features.ERASURES)
+                                    || features.has(Features.EXPIRED));
+            new SegmentEraser(scan.segment(), /* isErased= */ _ -> false, replaced::contains)
+                    .rewrite(
+                            new PatchedSegment(
+                                    patch, original == null ? patch : original, scan.damage()),
+                            scan.dataEnd(),
+                            nowNanos(),
+                            packs,
+                            device,
+                            path);
+        }
+    }
+
+    /** Reads the copy from the disk, by the same rules as recovery and {@code verify}. */
+    private void requireWholeLogs(String path) throws IOException {
+        LogWalk walk = new LogWalk(bucket.partitionIds(), new LogWalk.Listener() {});
+        try (FrameWalk copy =
+                FrameWalk.upTo(
+                        new FrameSearch(scan.segment(), device.openUncachedForReading(path)),
+                        scan.dataEnd())) {
+            while (copy.nextIfValid()) {
+                walk.follow(copy.frame());
+            }
+            if (copy.fileOffset() != scan.dataEnd()) {
+                throw copy.search().problemAt(copy.fileOffset());
+            }
+        }
+        for (int id : bucket.partitionIds()) {
+            if (!walk.isWhole(id)
+                    || (successor != null
+                            && !walk.fits(ChainFragment.positionIn(successor.checkpoint, id)))) {
+                throw new HealingException(
+                        Remedy.REPLACE_NODE,
+                        "the fetched entries do not complete the log of partition " + id);
+            }
+        }
+    }
+
+    private long nowNanos() {
+        return TimeUnit.MILLISECONDS.toNanos(bucket.files().clock().millis());
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (frames) {
+            for (ScannedFrames earlier : predecessors) {
+                earlier.close();
+            }
+        }
+    }
+}

@@ -1,0 +1,276 @@
+package io.sierra.storage.healing.internal;
+
+import io.sierra.storage.Features;
+import io.sierra.storage.bucket.HealableBucket;
+import io.sierra.storage.internal.HealingStatus.Remedy;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.internal.FrameLayout;
+import io.sierra.storage.segment.Checkpoint.Position;
+import io.sierra.storage.segment.DamagedRange;
+import io.sierra.storage.segment.EncodedEntry;
+import io.sierra.storage.segment.FrameEncoder;
+import io.sierra.storage.segment.FrameKind;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameStamp;
+import io.sierra.storage.segment.LostEntries;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The new contents of a segment's corrupt ranges. Fetched entries wait in a spool file, because a
+ * whole segment may be missing, and are then written to a sparse file at their final offsets.
+ */
+final class SegmentPatch {
+    private static final int MAX_FILLER_BYTES = 256 << 10;
+
+    /** Each spooled entry follows its indexed offset and its length. */
+    private static final int RECORD_HEADER_BYTES = Long.BYTES + Integer.BYTES;
+
+    private final HealableBucket bucket;
+    private final SegmentScan scan;
+    private final boolean isSealed;
+    private final DeviceFile spool;
+    private final RangeAllocator allocator;
+    private final FrameEncoder encoder = new FrameEncoder();
+    private final Set<String> features = new TreeSet<>();
+    private long spoolEnd;
+    private long capacityBytes;
+    private long entries;
+    private boolean matchesIndex = true;
+
+    /** An expired run that may still be merged with its predecessor. */
+    private @Nullable PendingRun pendingRun;
+
+    /**
+     * Where an entry belongs.
+     *
+     * @param indexedOffset the entry's offset according to the index, or -1
+     */
+    record Bounds(long afterOffset, long beforeOffset, long indexedOffset) {}
+
+    private record PendingRun(LostEntries run, Bounds bounds) {}
+
+    SegmentPatch(HealableBucket bucket, SegmentScan scan, boolean isSealed, DeviceFile spool) {
+        this.bucket = bucket;
+        this.scan = scan;
+        this.isSealed = isSealed;
+        this.spool = spool;
+        this.allocator = new RangeAllocator(scan.damage());
+        this.capacityBytes =
+                allocator.ranges().stream().mapToLong(RangeAllocator.Range::freeBytes).sum();
+    }
+
+    /** Adds the entries of one partition after another, each partition's newest entry first. */
+    void add(EncodedEntry entry, Bounds bounds) throws IOException {
+        entries += entry.lastLogIndex() - entry.logIndex() + 1;
+        if (entry.kind() != FrameKind.GONE) {
+            flushRun();
+            spool(entry, bounds);
+            return;
+        }
+        LostEntries run = withOnlyLastVersions(entry.run());
+        if (pendingRun != null && canMerge(run, pendingRun.run)) {
+            run =
+                    run.upTo(
+                            pendingRun.run.lastLogIndex(),
+                            pendingRun.run.endSequence(),
+                            pendingRun.run.digest());
+        } else {
+            flushRun();
+        }
+        pendingRun = new PendingRun(run, bounds);
+    }
+
+    private LostEntries withOnlyLastVersions(LostEntries run) throws IOException {
+        List<LostEntries.Versions> needed = new ArrayList<>();
+        for (LostEntries.Versions version : run.versions()) {
+            if (bucket.isLastVersion(version)) {
+                needed.add(version);
+            }
+        }
+        return run.withVersions(needed);
+    }
+
+    /** A run has one term, and only its first entry may hold a stream's last version (rule X5). */
+    private static boolean canMerge(LostEntries earlier, LostEntries later) {
+        return earlier.partitionId() == later.partitionId()
+                && earlier.lastLogIndex() + 1 == later.logIndex()
+                && earlier.term() == later.term()
+                && later.versions().isEmpty();
+    }
+
+    private void flushRun() throws IOException {
+        if (pendingRun != null) {
+            spool(EncodedEntry.ofGone(pendingRun.run), pendingRun.bounds);
+            pendingRun = null;
+        }
+    }
+
+    private void spool(EncodedEntry entry, Bounds bounds) throws IOException {
+        if (isPaddable(entry)) {
+            features.add(
+                    entry.kind() == FrameKind.GONE || entry.reader().hasExpiredEvent()
+                            ? Features.EXPIRED
+                            : Features.ERASURES);
+        }
+        capacityBytes -= entry.lengthBytes();
+        if (capacityBytes < 0) {
+            throw doesNotFit();
+        }
+        allocator.add(
+                entry.partitionId(),
+                entry.lengthBytes(),
+                bounds.afterOffset,
+                bounds.beforeOffset,
+                bounds.indexedOffset < 0 ? offsetOfHeader(entry) : bounds.indexedOffset);
+        ByteBuffer record = ByteBuffer.allocate(RECORD_HEADER_BYTES + entry.lengthBytes());
+        spool.write(
+                record.putLong(bounds.indexedOffset)
+                        .putInt(entry.lengthBytes())
+                        .put(entry.frame())
+                        .flip(),
+                spoolEnd);
+        spoolEnd += record.capacity();
+    }
+
+    private long offsetOfHeader(EncodedEntry entry) {
+        for (DamagedRange range : scan.damage().reversed()) {
+            DamagedRange.Header header = range.entry();
+            if (header != null
+                    && header.partitionId() == entry.partitionId()
+                    && header.lastLogIndex() == entry.lastLogIndex()) {
+                return range.start();
+            }
+        }
+        return -1;
+    }
+
+    /** Returns true if the entry stores its digest, which therefore does not cover its length. */
+    private static boolean isPaddable(EncodedEntry entry) {
+        return entry.kind() == FrameKind.ERASED || entry.kind() == FrameKind.GONE;
+    }
+
+    /**
+     * Writes the contents of all corrupt ranges: the entries, followed by fillers.
+     *
+     * @param checkpoint the replacement of a corrupt checkpoint, or null
+     */
+    void writeTo(DeviceFile target, @Nullable List<Position> checkpoint) throws IOException {
+        flushRun();
+        List<RangeAllocator.Range> ranges = allocator.ranges();
+        if (checkpoint != null) {
+            ranges.getFirst().usedBytes += FrameEncoder.lengthOfCheckpoint(checkpoint.size());
+        }
+        if (!allocator.assign()) {
+            throw doesNotFit();
+        }
+        if (!isSealed
+                && (!features.isEmpty()
+                        || ranges.stream().anyMatch(range -> range.freeBytes() > 0))) {
+            throw new HealingException(
+                    Remedy.REPLACE_NODE,
+                    "the corrupt range of the open segment may have held a vote or the end of a"
+                            + " log");
+        }
+        // Each range is filled from its end, and shrinks until nothing is left.
+        for (RangeAllocator.Range range : ranges) {
+            writeFillers(target, range);
+        }
+        writeEntries(target);
+        if (checkpoint != null) {
+            RangeAllocator.Range first = ranges.getFirst();
+            ByteBuffer frame = allocate(first.end - first.start);
+            encoder.encodeCheckpoint(
+                    frame,
+                    stamp(first.start, 0),
+                    checkpoint,
+                    /* carriedBytes= */ 0,
+                    frame.capacity());
+            target.write(frame.flip(), first.start);
+            first.end = first.start;
+        }
+        if (ranges.stream().anyMatch(range -> range.end != range.start)) {
+            throw doesNotFit();
+        }
+    }
+
+    /** Leaves the free space alone if it is too short for a frame. An entry is padded instead. */
+    private void writeFillers(DeviceFile target, RangeAllocator.Range range) throws IOException {
+        while (range.freeBytes() >= FrameReader.HEADER_BYTES) {
+            ByteBuffer filler =
+                    allocate(
+                            range.freeBytes() > MAX_FILLER_BYTES
+                                    ? MAX_FILLER_BYTES / 2
+                                    : range.freeBytes());
+            range.end -= filler.capacity();
+            encoder.encodeFiller(filler, stamp(range.end, 0), filler.capacity());
+            target.write(filler.flip().limit(FrameReader.HEADER_BYTES), range.end);
+        }
+    }
+
+    private void writeEntries(DeviceFile target) throws IOException {
+        ByteBuffer header = ByteBuffer.allocate(RECORD_HEADER_BYTES);
+        long spoolOffset = 0;
+        for (RangeAllocator.Group group : allocator.groups()) {
+            RangeAllocator.Range range = allocator.ranges().get(group.firstRange);
+            for (int i = 0; i < group.entries; i++) {
+                spoolOffset += spool.read(header.clear(), spoolOffset);
+                byte[] frame = new byte[header.getInt(Long.BYTES)];
+                spoolOffset += spool.read(ByteBuffer.wrap(frame), spoolOffset);
+                EncodedEntry entry = new EncodedEntry(frame);
+                writeEntry(target, range, entry);
+                matchesIndex &= !entry.kind().hasEvents() || header.getLong(0) == range.end;
+            }
+        }
+    }
+
+    private void writeEntry(DeviceFile target, RangeAllocator.Range range, EncodedEntry entry)
+            throws IOException {
+        ByteBuffer frame =
+                allocate(entry.lengthBytes() + (isPaddable(entry) ? range.freeBytes() : 0));
+        frame.put(0, entry.frame());
+        if (isPaddable(entry)) {
+            frame.putInt(FrameLayout.LENGTH_OFFSET, frame.capacity());
+        }
+        range.end -= frame.capacity();
+        range.usedBytes -= entry.lengthBytes();
+        // Only the next checkpoint proves that the earlier entries are committed.
+        encoder.restamp(frame, 0, stamp(range.end, isSealed ? entry.firstSequence() : 0));
+        target.write(frame, range.end);
+    }
+
+    private static ByteBuffer allocate(long lengthBytes) {
+        return ByteBuffer.allocate(Math.toIntExact(lengthBytes)).order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    private FrameStamp stamp(long fileOffset, long watermark) {
+        return new FrameStamp(scan.segment(), fileOffset, /* durableEnd= */ 0, watermark);
+    }
+
+    private HealingException doesNotFit() {
+        return new HealingException(
+                Remedy.REPLACE_NODE,
+                "the entries of the other replicas do not fit into the corrupt range");
+    }
+
+    /** Returns the number of fetched log entries. */
+    long entries() {
+        return entries;
+    }
+
+    /** Returns the store features that the fetched entries need. */
+    Set<String> features() {
+        return features;
+    }
+
+    /** Returns true if each written transaction is at its indexed offset. */
+    boolean matchesIndex() {
+        return matchesIndex;
+    }
+}

@@ -1,0 +1,249 @@
+package io.sierra.storage.healing.internal;
+
+import io.sierra.storage.bucket.BucketReopening;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.HealableBucket;
+import io.sierra.storage.healing.internal.SegmentTask.Stage;
+import io.sierra.storage.internal.HealingStatus.Remedy;
+import io.sierra.storage.segment.Checkpoint;
+import io.sierra.storage.segment.SegmentHeader;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes a {@link SegmentTask} through its stages, until only the reopening of the bucket remains.
+ */
+final class SegmentTaskRunner {
+    private static final Logger LOG = LoggerFactory.getLogger(SegmentTaskRunner.class);
+
+    private final HealableBucket bucket;
+    private final SegmentTasks tasks;
+    private final HealingContext context;
+    private final int rewritesOfNode;
+
+    /**
+     * True if startup has found the open segment corrupt, so that sealing it would lose log ends.
+     */
+    private final boolean patchesOpenSegment;
+
+    SegmentTaskRunner(
+            HealableBucket bucket,
+            SegmentTasks tasks,
+            HealingContext context,
+            int rewritesOfNode,
+            boolean patchesOpenSegment) {
+        this.bucket = bucket;
+        this.tasks = tasks;
+        this.context = context;
+        this.rewritesOfNode = rewritesOfNode;
+        this.patchesOpenSegment = patchesOpenSegment;
+    }
+
+    /** Runs the task's current stage. Throws if the task has to be retried later. */
+    void run(SegmentTask task) throws IOException {
+        switch (task.stage) {
+            case SUSPECTED, RECHECKING, CONFIRMED -> {
+                if (!task.isConfirmed() || isSealedOrPatchable(task)) {
+                    bucket.withLock(
+                            task.segment, context.isCancelled(), () -> checkAndRewrite(task));
+                }
+            }
+            case FILE_HEALED -> {
+                if (task.isIndexStale) {
+                    bucket.index().renew(task.segment);
+                }
+                task.advanceTo(Stage.INDEX_HEALED);
+            }
+            case INDEX_HEALED -> {
+                if (!task.isIndexStale || bucket.index().refreshRunOf(task.segment)) {
+                    task.advanceTo(Stage.READY);
+                }
+            }
+            case READY -> {}
+        }
+    }
+
+    /** Has the open segment sealed, which stores the promises and log ends that are in memory. */
+    private boolean isSealedOrPatchable(SegmentTask task) throws IOException {
+        BucketStore store = bucket.store();
+        boolean isOpen = task.segment == bucket.openSegment().number();
+        if (task.segment < store.indexedSegments() || (isOpen && patchesOpenSegment)) {
+            return true;
+        }
+        if (isOpen) {
+            store.endSegmentSoon(task.segment);
+        }
+        String obstacle =
+                store.readOnlyReason() == null
+                        ? bucket.index().sealingError()
+                        : store.readOnlyReason();
+        if (obstacle != null) {
+            throw new IOException("the segment cannot be sealed: " + obstacle);
+        }
+        return false;
+    }
+
+    private void checkAndRewrite(SegmentTask task) throws IOException {
+        HealableBucket.OpenSegment open = bucket.openSegment();
+        SegmentHealer.Successor successor = task.segment < open.number() ? successorOf(task) : null;
+        SegmentScan scan =
+                scan(
+                        task.segment,
+                        successor == null ? open.dataEnd() : successor.header().previousDataEnd());
+        try (SegmentHealer healer = new SegmentHealer(bucket, scan, successor)) {
+            Set<Integer> incomplete = healer.incompletePartitions();
+            String problem = scan.problem();
+            if (problem == null && !incomplete.isEmpty()) {
+                problem =
+                        "%s lacks entries of partitions %s"
+                                .formatted(
+                                        bucket.device().describe(scan.segment().dataFile()),
+                                        incomplete);
+            }
+            if (problem != null) {
+                if (onCorrupt(task, incomplete, problem)) {
+                    rewrite(task, healer, scan, successor);
+                }
+            } else if (!task.isConfirmed()) {
+                tasks.dismiss(task);
+                bucket.files().mappings().invalidate(scan.segment().dataFile());
+            } else if (successor == null) {
+                rewrite(task, healer, scan, successor); // the sector was unreadable only at startup
+            } else {
+                onFileHealed(task, successor);
+            }
+        }
+    }
+
+    private SegmentHealer.Successor successorOf(SegmentTask task) throws IOException {
+        int next = task.segment + 1;
+        SegmentHeader header = bucket.headerOf(next);
+        List<Checkpoint.Position> checkpoint = bucket.checkpointOf(next);
+        if (header != null && checkpoint != null) {
+            return new SegmentHealer.Successor(header, checkpoint);
+        }
+        SegmentTask first = tasks.suspect(next);
+        throw new HealingException(
+                first.remedy == Remedy.HEALING ? Remedy.WAITING : first.remedy,
+                "segment %d must be healed first".formatted(next));
+    }
+
+    /** Either the disk or the page cache may have the corrupt bytes. */
+    private SegmentScan scan(int number, long dataEnd) throws IOException {
+        SegmentScan onDisk = SegmentScan.of(bucket, number, dataEnd, /* bypassesCache= */ true);
+        return onDisk.problem() != null
+                ? onDisk
+                : SegmentScan.of(bucket, number, dataEnd, /* bypassesCache= */ false);
+    }
+
+    /** Records corruption. Returns true if the segment can be rewritten now. */
+    private boolean onCorrupt(SegmentTask task, Set<Integer> incomplete, String problem)
+            throws IOException {
+        task.partitionIds.addAll(incomplete);
+        task.problem = problem;
+        if (task.stage == Stage.SUSPECTED) {
+            task.advanceTo(Stage.RECHECKING);
+            task.dueMillis = context.now() + context.options().recheckMillis();
+            return false;
+        }
+        if (!task.isReported) {
+            task.isReported = true;
+            LOG.error("corruption detected: {}; healing the segment from other replicas", problem);
+            context.onCorruption().accept(problem);
+        }
+        boolean wasConfirmed = task.isConfirmed();
+        task.stage = Stage.CONFIRMED;
+        bucket.takeOffline(task.partitionIds, problem);
+        tasks.save();
+        return wasConfirmed;
+    }
+
+    private void rewrite(
+            SegmentTask task,
+            SegmentHealer healer,
+            SegmentScan scan,
+            SegmentHealer.@Nullable Successor successor)
+            throws IOException {
+        requireBelowLimits(task);
+        deleteTemporaryFiles(bucket, tasks);
+        try {
+            SegmentHealer.Copy copy =
+                    healer.writeCopy(context.donors(), () -> tasks.log().addRewrite(task.segment));
+            task.fetchedEntries = copy.fetchedEntries();
+            task.isIndexStale |=
+                    !copy.matchesIndex() || copy.hasExpiredEvents() || scan.checkpoint() == null;
+            task.isCatalogueStale |= copy.hasExpiredEvents() || successor == null;
+            if (task.segment > 0 && (scan.header() == null || scan.checkpoint() == null)) {
+                // The new head defines where the previous segment ends.
+                tasks.confirm(
+                                        task.segment - 1,
+                                        successor == null ? Set.of() : task.partitionIds,
+                                        task.problem)
+                                .isIndexStale =
+                        true;
+                tasks.save();
+            }
+            if (successor == null) {
+                task.openSegmentCopy =
+                        new BucketReopening.HealedCopy(copy.path(), task.segment, scan.dataEnd());
+                task.advanceTo(Stage.READY);
+            } else {
+                bucket.replace(task.segment, copy.path());
+                onFileHealed(task, successor);
+            }
+        } finally {
+            deleteTemporaryFiles(bucket, tasks);
+        }
+    }
+
+    private void requireBelowLimits(SegmentTask task) throws HealingException {
+        long rewritesOfSegment =
+                tasks.log().recentRewrites().stream()
+                        .filter(rewrite -> rewrite.segment() == task.segment)
+                        .count();
+        if (rewritesOfSegment >= context.options().maxRewritesOfSegment()) {
+            throw new HealingException(
+                    Remedy.REPLACE_DISK,
+                    "the segment was rewritten %d times within a day".formatted(rewritesOfSegment));
+        }
+        if (rewritesOfNode >= context.options().maxRewrites()) {
+            throw new HealingException(
+                    Remedy.REPLACE_DISK,
+                    "%d corrupt segments were rewritten within a day".formatted(rewritesOfNode));
+        }
+    }
+
+    private void onFileHealed(SegmentTask task, SegmentHealer.Successor successor)
+            throws IOException {
+        bucket.completeReplacement(task.segment, context.isCancelled());
+        task.isCatalogueStale |=
+                !bucket.catalogue().isCompleteUpTo(task.segment, successor.checkpoint());
+        task.advanceTo(Stage.FILE_HEALED);
+        tasks.retryAll();
+    }
+
+    /** Deletes the files that no task needs, because later erasures would not reach them. */
+    static void deleteTemporaryFiles(HealableBucket bucket, SegmentTasks tasks) throws IOException {
+        Set<String> needed =
+                tasks.all().stream()
+                        .map(task -> task.openSegmentCopy)
+                        .filter(Objects::nonNull)
+                        .map(BucketReopening.HealedCopy::path)
+                        .collect(Collectors.toSet());
+        String directory = SegmentId.bucketDirectory(bucket.store().bucketId());
+        for (String name : bucket.device().list(directory)) {
+            String path = directory + "/" + name;
+            if (name.startsWith(SegmentHealer.TEMPORARY_PREFIX) && !needed.contains(path)) {
+                bucket.device().delete(path);
+                bucket.device().syncDirectory(directory);
+            }
+        }
+    }
+}

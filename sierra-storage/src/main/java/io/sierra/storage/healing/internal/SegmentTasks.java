@@ -1,0 +1,105 @@
+package io.sierra.storage.healing.internal;
+
+import io.sierra.storage.bucket.HealableBucket;
+import io.sierra.storage.healing.internal.SegmentTask.Stage;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** The unfinished {@link SegmentTask}s of a bucket, and their record in the {@link HealingLog}. */
+final class SegmentTasks {
+    private final NavigableMap<Integer, SegmentTask> tasks = new TreeMap<>();
+    private final HealingLog log;
+    private final HealingContext context;
+
+    /** When each segment that was recently found intact may be checked again. */
+    private final Map<Integer, Long> nextChecks = new HashMap<>();
+
+    /** Resumes the recorded tasks, whose files may have changed without their indexes. */
+    SegmentTasks(HealableBucket bucket, HealingContext context) throws IOException {
+        this.log = new HealingLog(bucket);
+        this.context = context;
+        log.segments()
+                .forEach((segment, partitionIds) -> {
+                    if (segment <= bucket.openSegment().number()) {
+                        SegmentTask task =
+                                confirm(
+                                        segment,
+                                        partitionIds,
+                                        "the healing of %s was interrupted"
+                                                .formatted(
+                                                        bucket.device()
+                                                                .describe(
+                                                                        bucket.segment(segment)
+                                                                                .dataFile())));
+                        task.isIndexStale = true;
+                        task.isCatalogueStale = true;
+                    }
+                });
+    }
+
+    HealingLog log() {
+        return log;
+    }
+
+    /**
+     * Returns the tasks, newest segment first, because a segment's head records the previous end.
+     */
+    List<SegmentTask> all() {
+        return List.copyOf(tasks.descendingMap().values());
+    }
+
+    SegmentTask suspect(int segment) {
+        long now = context.now();
+        nextChecks.values().removeIf(due -> due <= now);
+        return tasks.computeIfAbsent(
+                segment, _ -> new SegmentTask(segment, nextChecks.getOrDefault(segment, now)));
+    }
+
+    /** Starts or restarts the healing of a segment, without a second check. */
+    SegmentTask confirm(int segment, Collection<Integer> partitionIds, String problem) {
+        SegmentTask task = suspect(segment);
+        if (!task.isConfirmed()) {
+            task.dueMillis = context.now();
+            task.problem = problem;
+        }
+        if (task.stage != Stage.CONFIRMED) {
+            task.advanceTo(Stage.CONFIRMED);
+        }
+        task.openSegmentCopy = null;
+        task.partitionIds.addAll(partitionIds);
+        return task;
+    }
+
+    /** Ends the task of a segment that is not corrupt. */
+    void dismiss(SegmentTask task) {
+        remove(task);
+        nextChecks.put(task.segment, context.now() + context.options().recheckMillis());
+    }
+
+    void remove(SegmentTask task) {
+        tasks.remove(task.segment);
+    }
+
+    /** Retries the confirmed tasks at once, because an obstacle may be gone. */
+    void retryAll() {
+        all().stream()
+                .filter(SegmentTask::isConfirmed)
+                .forEach(task -> task.dueMillis = context.now());
+    }
+
+    void save() throws IOException {
+        log.setSegments(
+                all().stream()
+                        .filter(SegmentTask::isConfirmed)
+                        .collect(
+                                Collectors.toMap(
+                                        task -> task.segment,
+                                        task -> List.copyOf(task.partitionIds))));
+    }
+}

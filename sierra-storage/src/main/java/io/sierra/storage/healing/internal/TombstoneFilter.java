@@ -1,0 +1,149 @@
+package io.sierra.storage.healing.internal;
+
+import io.sierra.storage.bucket.HealableBucket;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.GoneRuns;
+import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.PartitionFailedException;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.EventViews;
+import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.EncodedEntry;
+import io.sierra.storage.segment.FrameEraser;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.LostEntries;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Applies this replica's tombstones to the fetched entries of one partition, so that erased content
+ * never returns.
+ *
+ * <p>For example, this replica has compacted tombstones 0 to 7 and no longer keeps them in memory,
+ * while the donor has compacted only 0 to 4. The filter then reads tombstones 5 to 7 from the local
+ * log.
+ */
+final class TombstoneFilter {
+    /** Bounds the heap. Healing waits for the compaction of a donor that is further behind. */
+    private static final int MAX_TOMBSTONES = 20_000;
+
+    private final HealableBucket bucket;
+    private final int partitionId;
+    private final FrameEraser eraser = new FrameEraser();
+    private Erasures compacted = new Erasures();
+    private long loadedFirst;
+    private long loadedEnd;
+
+    TombstoneFilter(HealableBucket bucket, int partitionId) {
+        this.bucket = bucket;
+        this.partitionId = partitionId;
+    }
+
+    /** Returns the entries as this replica may store them. Throws if a tombstone is unreadable. */
+    List<EncodedEntry> apply(Donors.Reply reply) throws IOException {
+        List<EncodedEntry> entries = new ArrayList<>();
+        for (EncodedEntry entry : reply.entries()) {
+            FrameReader frame = entry.reader();
+            boolean isErasable = frame.kind().hasEvents() && Erasure.in(frame) == null;
+            if (isErasable) {
+                load(
+                        reply.firstUncompactedTombstone(),
+                        bucket.endOfCompactedTombstones(partitionId));
+            }
+            entries.add(isErasable ? apply(entry, frame) : entry);
+        }
+        return entries;
+    }
+
+    private EncodedEntry apply(EncodedEntry entry, FrameReader frame) {
+        if (isCompactedAway(frame)) {
+            return EncodedEntry.ofGone(
+                    new LostEntries(
+                            partitionId,
+                            frame.logIndex(),
+                            frame.logIndex(),
+                            frame.term(),
+                            frame.firstSequence(),
+                            frame.endSequence(),
+                            frame.chain(),
+                            frame.digest(),
+                            GoneRuns.versionsOf(frame)));
+        }
+        Erasures pending = bucket.pendingTombstones();
+        if (!compacted.concernAny(frame) && !pending.concernAny(frame)) {
+            return entry;
+        }
+        return eraser.copyWithout(
+                frame,
+                event -> compacted.erase(event) || pending.erase(event),
+                event -> compacted.expire(event) || pending.expire(event));
+    }
+
+    /** Returns true if all events have expired, and no later compaction would remove the entry. */
+    private boolean isCompactedAway(FrameReader frame) {
+        boolean hasTombstone = false;
+        frame.rewindEvents();
+        while (frame.nextEvent()) {
+            if (compacted.expire(frame)) {
+                hasTombstone = true;
+            } else if (!frame.isExpired()) {
+                return false;
+            }
+        }
+        return hasTombstone;
+    }
+
+    private void load(long first, long end) throws IOException {
+        if (first >= end || (first >= loadedFirst && end <= loadedEnd)) {
+            return;
+        }
+        Erasures loaded = new Erasures();
+        if (end - first > MAX_TOMBSTONES || !read(first, end, loaded)) {
+            throw new IOException("the node has not compacted the deleted events yet");
+        }
+        compacted = loaded;
+        loadedFirst = first;
+        loadedEnd = end;
+    }
+
+    /** Returns false if corruption hides any of the tombstones. */
+    private boolean read(long first, long end, Erasures loaded) throws IOException {
+        long[] next = {first};
+        EventVisitor visitor =
+                event -> {
+                    Erasure tombstone =
+                            Erasure.parse(
+                                    partitionId,
+                                    event.streamVersion(),
+                                    /* segmentNumber= */ 0,
+                                    event.timestampNanos(),
+                                    EventViews.payloadOf(event));
+                    if (tombstone != null) {
+                        loaded.add(tombstone);
+                    }
+                    next[0]++;
+                    return true;
+                };
+        ScanRange range = new ScanRange(first, end - 1, /* isBackwards= */ false);
+        try {
+            MappedPages.read(() ->
+                    bucket.store()
+                            .reader()
+                            .scanStream(
+                                    partitionId,
+                                    Erasure.STREAM,
+                                    Erasure.keyOf(partitionId),
+                                    range,
+                                    /* count= */ Long.MAX_VALUE,
+                                    /* watermark= */ Long.MAX_VALUE,
+                                    visitor));
+        } catch (CorruptSegmentException | NoSuchFileException | PartitionFailedException _) {
+            return false;
+        }
+        return next[0] == end;
+    }
+}

@@ -1,0 +1,326 @@
+package io.sierra.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.archive.ArchiveOptions;
+import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.bucket.BucketReopening;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.ReplicatedLogs;
+import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.healing.internal.Donors;
+import io.sierra.storage.healing.internal.EntryDonor;
+import io.sierra.storage.healing.internal.HealingContext;
+import io.sierra.storage.healing.internal.HealingOptions;
+import io.sierra.storage.internal.HealingStatus;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.FaultyDevice;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.read.StreamRange;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
+
+/** A one-bucket replica in memory, whose clock, healer and bucket thread a test runs. */
+final class HealingNode implements AutoCloseable {
+    static final int PARTITIONS = 3;
+    static final String MOUNT = "/mnt/archive";
+    private static final StoreOptions OPTIONS =
+            TestOptions.smallSegments(PARTITIONS, 1)
+                    .withEraseDelayMillis(TimeUnit.DAYS.toMillis(30));
+
+    final MemoryDevice archive;
+    MemoryDevice disk;
+    FaultyDevice device;
+    EventStore store;
+    long nowMillis;
+    boolean isReachable = true;
+
+    private ManuallySteppedExecutors background;
+    private EntryDonor donor;
+    private boolean isRunning;
+
+    HealingNode() throws IOException {
+        this(new MemoryDevice(), new MemoryDevice(), 1_700_000_000_000L);
+        AtomicFile.write(archive, Archiver.MARKER, new byte[0]);
+        start();
+    }
+
+    private HealingNode(MemoryDevice disk, MemoryDevice archive, long nowMillis) {
+        this.disk = disk;
+        this.archive = archive;
+        this.nowMillis = nowMillis;
+    }
+
+    /** Returns a stopped node with copies of this node's disks. */
+    HealingNode copy() {
+        return new HealingNode(disk.copy(), archive.copy(), nowMillis);
+    }
+
+    void start() throws IOException {
+        disk.mount(MOUNT, archive);
+        device = new FaultyDevice(disk);
+        background = new ManuallySteppedExecutors(2);
+        store =
+                EventStore.open(
+                        device,
+                        OPTIONS,
+                        SegmentLengths.DEFAULT,
+                        background,
+                        () -> Instant.ofEpochMilli(nowMillis),
+                        nowMillis++,
+                        /* quorum= */ (_, _) -> 0);
+        store.addFeature(Features.REPLICAS);
+        donor = new EntryDonor(store.buckets());
+        isRunning = true;
+    }
+
+    void restart() throws IOException {
+        close();
+        start();
+    }
+
+    void losePower(RandomGenerator random) throws IOException {
+        disk = disk.crash(random);
+        try {
+            close();
+        } catch (IOException _) {
+            // expected without power
+        }
+        start();
+    }
+
+    BucketStore bucket() {
+        return store.bucket(0);
+    }
+
+    ReplicatedLogs logs() {
+        return bucket().replicatedLogs();
+    }
+
+    void sync() throws IOException {
+        bucket().write();
+        bucket().sync();
+        bucket().drainStaged((_, _) -> {});
+    }
+
+    void commit(int partitionId) throws IOException {
+        sync();
+        bucket().confirm(partitionId, bucket().lastLogIndex(partitionId));
+        bucket().endBatch();
+    }
+
+    void seal() throws IOException {
+        bucket().endSegmentSoon(bucket().segments() - 1);
+        bucket().runMaintenance();
+        settle();
+    }
+
+    void settle() {
+        var _ = background.settle(/* limit= */ 300);
+    }
+
+    /** Applies all tombstones to the files, and lets the node forget them. */
+    void compact() throws IOException {
+        for (int i = 0; i < 5; i++) {
+            nowMillis += 2 * OPTIONS.eraseDelayMillis();
+            bucket().runMaintenance();
+            settle();
+        }
+    }
+
+    void compress() throws IOException {
+        store.setSegmentCodec(SegmentCodec.ZSTD);
+        while (store.compressNextSegment()) {
+            settle();
+        }
+    }
+
+    void moveToColdStorage() {
+        nowMillis += 1_000;
+        new Archiver(
+                        store,
+                        device,
+                        new ArchiveOptions(MOUNT, Duration.ZERO),
+                        () -> Instant.ofEpochMilli(nowMillis),
+                        Duration.ZERO)
+                .moveWhatIsDue();
+    }
+
+    // ---- Corruption
+
+    /** Opens the stored bytes of a segment, which may be in cold storage. */
+    DeviceFile openStored(int segment) throws IOException {
+        Optional<String> cold = coldPathOf(segment);
+        return cold.isPresent() ? archive.open(cold.get()) : disk.open(TestStore.dataFile(segment));
+    }
+
+    Optional<String> coldPathOf(int segment) throws IOException {
+        return disk.linkTarget(TestStore.dataFile(segment))
+                .map(target -> target.substring(MOUNT.length() + 1));
+    }
+
+    byte[] storedBytes(int segment) throws IOException {
+        try (DeviceFile file = openStored(segment)) {
+            ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
+            file.read(bytes, 0);
+            return bytes.array();
+        }
+    }
+
+    void zero(int segment, long offset, int length) throws IOException {
+        try (DeviceFile file = openStored(segment)) {
+            file.write(ByteBuffer.allocate((int) Math.min(length, file.size() - offset)), offset);
+            file.sync();
+        }
+    }
+
+    void flip(int segment, int offset) throws IOException {
+        byte flipped = (byte) (storedBytes(segment)[offset] ^ 0x10);
+        try (DeviceFile file = openStored(segment)) {
+            file.write(ByteBuffer.wrap(new byte[] {flipped}), offset);
+            file.sync();
+        }
+    }
+
+    /** Returns the offset of a text in the stored bytes of a segment. */
+    int offsetOf(int segment, String text) throws IOException {
+        int offset =
+                new String(storedBytes(segment), StandardCharsets.ISO_8859_1).lastIndexOf(text);
+        assertThat(offset).as("offset of " + text).isNotNegative();
+        return offset;
+    }
+
+    /** Flips a byte of a text, and reports the segment. */
+    void corrupt(int segment, String text) throws IOException {
+        flip(segment, offsetOf(segment, text));
+        store.healer().suspect(0, segment);
+    }
+
+    // ---- Healing
+
+    private final List<HealingNode> peers = new ArrayList<>();
+
+    private final Donors donors =
+            new Donors() {
+                @Override
+                public List<Integer> nodesFor(int partitionId) {
+                    return IntStream.range(0, peers.size()).boxed().toList();
+                }
+
+                @Override
+                public Reply fetch(int node, Request request) throws IOException {
+                    if (!peers.get(node).isReachable) {
+                        throw new IOException("not reachable");
+                    }
+                    return peers.get(node).donor.supply(request);
+                }
+            };
+
+    /** Runs the healer for a simulated few minutes, and returns the remaining problems. */
+    List<HealingStatus.Problem> healFrom(HealingNode... others) throws IOException {
+        for (int i = 0; i < 40 && device.faults().isRunning(); i++) {
+            step(others);
+            if (i > 5 && store.healingStatus().problems().isEmpty()) {
+                break;
+            }
+        }
+        return store.healingStatus().problems();
+    }
+
+    /** Runs one step of the healer, the bucket thread and the background work, in ten seconds. */
+    void step(HealingNode... others) throws IOException {
+        peers.clear();
+        peers.addAll(List.of(others));
+        var _ =
+                store.healer()
+                        .step(
+                                new HealingContext(
+                                        HealingOptions.withRecheckAfter(Duration.ofSeconds(10)),
+                                        donors,
+                                        () -> nowMillis,
+                                        _ -> {},
+                                        () -> false));
+        BucketReopening reopening = store.buckets().getFirst().reopening();
+        if (reopening != null) {
+            var _ = reopening.advance();
+        }
+        if (bucket().failure() == null && device.faults().isRunning()) {
+            bucket().runMaintenance();
+            settle();
+        }
+        nowMillis += 10_000;
+    }
+
+    List<Integer> offlinePartitions() {
+        return IntStream.range(0, PARTITIONS)
+                .filter(id -> store.failureOf(id) != null)
+                .boxed()
+                .toList();
+    }
+
+    /** Returns what readers see through each of the three indexes, and through the catalogue. */
+    List<Object> contents() throws IOException {
+        List<Object> seen = new ArrayList<>();
+        long[] ends = new long[PARTITIONS];
+        for (int id = 0; id < PARTITIONS; id++) {
+            ends[id] = store.reader().watermark(id);
+            List<StoredEvent> events = new ArrayList<>();
+            store.scanPartition(
+                    id,
+                    0,
+                    Long.MAX_VALUE,
+                    Long.MAX_VALUE,
+                    event -> events.add(StoredEvent.of(event)));
+            seen.addAll(events);
+            for (StoredEvent event : events) {
+                seen.add(store.get(event.id(), _ -> true));
+            }
+            for (String name : HealingCluster.STREAMS) {
+                StreamId stream = StreamId.of(name + id);
+                seen.add(store.reader().streamVersion(stream, TestStore.key(id), ends[id]));
+                store.reader()
+                        .scanStream(
+                                stream,
+                                TestStore.key(id),
+                                0,
+                                Long.MAX_VALUE,
+                                Long.MAX_VALUE,
+                                ends[id],
+                                event -> seen.add(event.partitionSequence()));
+            }
+        }
+        seen.addAll(
+                store.reader()
+                        .listStreams(new StreamRange(new byte[0], new byte[0]), 100, ends)
+                        .streams());
+        return seen;
+    }
+
+    /** Asserts that this node is online, intact, and shows the same as another node. */
+    void assertEquals(HealingNode other) throws IOException {
+        assertThat(store.healingStatus().problems()).isEmpty();
+        assertThat(contents()).isEqualTo(other.contents());
+        assertThat(CheckFindingRecorder.ofVerify(disk).findings).isEmpty();
+        assertThat(disk.list("buckets/00000"))
+                .noneMatch(name -> name.startsWith("healing-") || name.equals("damage.json"));
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (isRunning) {
+            isRunning = false;
+            store.close();
+        }
+    }
+}

@@ -1,0 +1,486 @@
+package io.sierra.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.sierra.storage.catalogue.Catalogue;
+import io.sierra.storage.internal.BulkWriteRule;
+import io.sierra.storage.internal.HealingStatus.Problem;
+import io.sierra.storage.internal.HealingStatus.Remedy;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.DiskFaultInjector;
+import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the cases of healing that {@link HealingSweepTest} does not reach. */
+@IntegrationTest
+final class HealingTest {
+    private final HealingCluster cluster = new HealingCluster();
+    private final HealingNode leader = cluster.leader;
+    private final HealingNode node = cluster.follower;
+    private final HealingNode third = cluster.third;
+    private final Random random = new Random(RandomTestSeeds.from(1, 1).findFirst().orElseThrow());
+
+    HealingTest() throws IOException {}
+
+    @AfterEach
+    void close() throws IOException {
+        cluster.close();
+    }
+
+    private void appendThree() throws IOException {
+        for (String payload : List.of("first", "second", "third")) {
+            cluster.append(1, payload);
+            cluster.append(2, "other");
+        }
+        cluster.persistCommits();
+    }
+
+    private void assertHeals() throws IOException {
+        assertThat(node.healFrom(leader, third)).isEmpty();
+        node.assertEquals(leader);
+        node.restart();
+        node.assertEquals(leader);
+    }
+
+    private static void assertProblem(List<Problem> problems, Remedy remedy, String detail) {
+        assertThat(problems)
+                .isNotEmpty()
+                .allSatisfy(problem -> {
+                    assertThat(problem.remedy()).as(problem.detail()).isEqualTo(remedy);
+                    assertThat(problem.detail()).contains(detail);
+                });
+    }
+
+    @Test
+    void readOfAFlippedByte_startsHealing() throws IOException {
+        appendThree();
+        node.flip(0, node.offsetOf(0, "second"));
+        assertThatThrownBy(node::contents).isInstanceOf(CorruptSegmentException.class);
+
+        assertThat(node.healFrom(leader)).isEmpty();
+
+        assertThat(node.store.healingStatus().healedSegments()).isOne();
+        node.assertEquals(leader);
+    }
+
+    @Test
+    void transientFault_changesNothing() throws IOException {
+        appendThree();
+        int offset = node.offsetOf(0, "second");
+        node.corrupt(0, "second");
+        node.step(leader);
+        node.step(leader);
+        assertThat(node.store.healingStatus().problems()).hasSize(1);
+        node.flip(0, offset);
+
+        assertThat(node.healFrom(leader)).isEmpty();
+
+        assertThat(node.bucket().segments()).isOne();
+        assertThat(node.store.healingStatus().healedSegments()).isZero();
+    }
+
+    @Test
+    void withoutDonor_onlyTheAffectedPartitionWaits_andKeepsItsLogAcrossRollsAndRestarts()
+            throws IOException {
+        appendThree();
+        node.seal();
+        cluster.stage(1, TestStore.key(1), List.of(TestStore.event(1, "acknowledged")));
+        node.sync();
+        node.corrupt(0, "second");
+        leader.isReachable = false;
+
+        assertProblem(node.healFrom(leader), Remedy.WAITING, "not reachable");
+        node.restart();
+        node.seal();
+        node.restart();
+        assertThat(node.offlinePartitions()).containsExactly(1);
+
+        assertThat(node.healFrom(leader, third)).isEmpty();
+        assertThat(node.logs().promised(1)).isEqualTo(leader.logs().promised(1));
+        assertThat(TestStore.payloads(node.store, 1)).doesNotContain("acknowledged");
+        cluster.commit(1);
+        node.assertEquals(leader);
+    }
+
+    @Test
+    void threeReplicasWithDifferentDamage_healEachOther() throws IOException {
+        appendThree();
+        List<Object> expected = leader.contents();
+        List<HealingNode> nodes = List.of(leader, node, third);
+        List<String> payloads = List.of("first", "second", "third");
+        for (int i = 0; i < 3; i++) {
+            nodes.get(i).corrupt(0, payloads.get(i));
+            nodes.get(i).corrupt(0, payloads.get((i + 1) % 3));
+            assertThat(nodes.get(i).healFrom()).isNotEmpty();
+            nodes.get(i).restart();
+        }
+
+        assertThat(node.healFrom(leader, third)).isEmpty();
+        assertThat(leader.healFrom(third, node)).isEmpty();
+        assertThat(third.healFrom(leader, node)).isEmpty();
+
+        assertThat(leader.contents()).isEqualTo(expected);
+        node.assertEquals(leader);
+        third.assertEquals(leader);
+    }
+
+    @Test
+    void eventThatIsCorruptEverywhere_isNamed_andOtherSegmentsStillHeal() throws IOException {
+        appendThree();
+        node.seal();
+        cluster.append(2, "later");
+        for (HealingNode each : List.of(leader, node, third)) {
+            each.corrupt(0, "second");
+        }
+        node.corrupt(1, "later");
+        byte[] before = node.storedBytes(0);
+
+        assertProblem(
+                node.healFrom(leader, third), Remedy.REPAIR, "partition 1, sequence 1 (1 event)");
+
+        assertThat(node.storedBytes(0)).isEqualTo(before);
+        assertThat(node.offlinePartitions()).containsExactly(1);
+    }
+
+    @Test
+    void hiddenReplacement_isFetched_butNotFromADivergedDonor() throws IOException {
+        HealingCluster.appendUncommitted(node, 1, "wrong");
+        HealingCluster.appendUncommitted(third, 1, "wrong");
+        cluster.followers.remove(third);
+        cluster.append(1, "right");
+        cluster.persistCommits();
+        node.corrupt(0, "right");
+
+        assertProblem(node.healFrom(third), Remedy.REPAIR, "no other replica");
+        assertThat(node.healFrom(third, leader)).isEmpty();
+
+        assertThat(TestStore.payloads(node.store, 1)).containsExactly("right");
+        node.assertEquals(leader);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void donorWithoutTheTombstones_bringsNoDeletedContentBack(boolean isCompacted)
+            throws IOException {
+        cluster.fill(30, random);
+        cluster.followers.remove(third);
+        cluster.eraseAndTrim();
+        if (isCompacted) {
+            node.compact();
+        }
+        node.close();
+        node.disk.delete(TestStore.dataFile(0));
+        node.start();
+
+        assertThat(node.healFrom(third)).isEmpty();
+
+        assertThat(
+                        DiskContentSearcher.count(
+                                node.disk, TestStore.dataFile(0), HealingCluster.SECRET))
+                .isZero();
+        node.assertEquals(leader);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0", "1", "2", "0 1", "1 2", "0 2", "0 1 2"})
+    void missingSegments_areFetched(String numbers) throws IOException {
+        cluster.fill(70, random);
+        cluster.eraseAndTrim();
+        node.close();
+        for (String number : numbers.split(" ", -1)) {
+            node.disk.delete(TestStore.dataFile(Integer.parseInt(number)));
+        }
+        node.start();
+
+        assertHeals();
+    }
+
+    @Test
+    void missingSegmentWithPendingTombstones_isFetched() throws IOException {
+        cluster.fill(30, random);
+        cluster.eraseAndTrim();
+        node.seal();
+        node.close();
+        node.disk.delete(TestStore.dataFile(1));
+        node.start();
+
+        assertHeals();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "plain, 0",
+        "plain, 70",
+        "plain, 3000",
+        "packed, 1000",
+        "compressed, 1000",
+        "cold, 3000"
+    })
+    void truncatedSegment_isCompleted(String layout, int length) throws IOException {
+        cluster.fill(70, random);
+        switch (layout) {
+            case "packed" -> {
+                cluster.eraseAndTrim();
+                node.compact();
+            }
+            case "compressed" -> node.compress();
+            case "cold" -> node.moveToColdStorage();
+            default -> {}
+        }
+        node.close();
+        try (DeviceFile file = node.openStored(1)) {
+            file.setSize(length);
+        }
+        node.start();
+        assertThatThrownBy(node::contents).isInstanceOf(IOException.class);
+
+        assertHeals();
+    }
+
+    @Test
+    void outageOfColdStorage_isNotCorruption_butAMissingFileIs() throws IOException {
+        cluster.fill(70, random);
+        node.moveToColdStorage();
+        node.restart();
+        node.disk.mount(HealingNode.MOUNT, null);
+        assertThatThrownBy(node::contents).isInstanceOf(UnreachableException.class);
+        assertThat(node.healFrom(leader)).isEmpty();
+        assertThat(node.store.healingStatus().healedSegments()).isZero();
+
+        node.archive.delete(node.coldPathOf(1).orElseThrow());
+        node.restart();
+        assertThatThrownBy(node::contents).isInstanceOf(UnreachableException.class);
+
+        assertHeals();
+        node.moveToColdStorage();
+        assertThat(node.coldPathOf(1)).isPresent();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 4_096})
+    void unreadableSector_isSkipped(int offset) throws IOException {
+        cluster.fill(70, random);
+        node.device.faults().makeUnreadable(TestStore.dataFile(1), offset, offset + 512L);
+        node.store.healer().suspect(0, 1);
+        byte[] before = node.storedBytes(1);
+
+        for (int i = 0; i < 10 && Arrays.equals(before, node.storedBytes(1)); i++) {
+            node.step(leader);
+        }
+        node.device.faults().heal(); // the new file has other sectors
+
+        assertThat(node.offlinePartitions()).hasSizeGreaterThan(1);
+        assertHeals();
+    }
+
+    /**
+     * This is also the state in which release 0.8.0 leaves a store: offline, without healing.json.
+     */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void indexesThatWereBuiltAfterTheCorruption_areRebuilt(boolean wasTransient)
+            throws IOException {
+        cluster.fill(70, random);
+        node.close();
+        int[] offsets = {
+            node.offsetOf(0, "order 1"), node.offsetOf(1, "order 3"), node.offsetOf(2, "order 5")
+        };
+        for (int segment = 0; segment < offsets.length; segment++) {
+            node.flip(segment, offsets[segment]);
+        }
+        assertThat(TestStore.reindex(node.disk)).isNotEmpty();
+        node.start();
+        node.settle();
+        for (int segment = 0; wasTransient && segment < offsets.length; segment++) {
+            node.flip(segment, offsets[segment]);
+        }
+
+        assertHeals();
+    }
+
+    @Test
+    void catalogueThatSkippedTheCorruptFrame_isRebuilt() throws IOException {
+        cluster.fill(70, random);
+        node.close();
+        Catalogue.delete(node.disk, 0);
+        node.flip(1, node.offsetOf(1, "order 3"));
+        node.start();
+        node.settle();
+
+        assertHeals();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"second, 0", "second, -100", "third, 0", "EVTS, 20"})
+    void openSegmentAtStartup_isPatched_ifEntriesFillTheRange(String text, int distance)
+            throws IOException {
+        appendThree();
+        node.close();
+        node.flip(0, node.offsetOf(0, text) + distance);
+        node.start();
+        assertThat(node.offlinePartitions()).contains(1);
+
+        assertHeals();
+    }
+
+    @Test
+    void openSegmentAtStartup_keepsTheAppendsThatArriveDuringHealing() throws IOException {
+        appendThree();
+        node.corrupt(0, "second");
+        node.restart();
+
+        for (int i = 0; i < 6; i++) {
+            node.step(leader);
+            cluster.append(2, "meanwhile");
+        }
+        cluster.persistCommits();
+
+        assertHeals();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void lostPromise_isHealedOnlyFromMemory(boolean restarts) throws IOException {
+        int offset = (int) node.bucket().status().openSegmentBytes();
+        assertThat(node.logs().promise(0, 1_000_000)).isTrue();
+        appendThree();
+        node.flip(0, offset + 20);
+        if (restarts) {
+            node.restart();
+            assertProblem(
+                    node.healFrom(leader, third), Remedy.REPLACE_NODE, "may have held a vote");
+            assertThat(node.offlinePartitions()).containsExactly(0, 1, 2);
+        } else {
+            node.store.healer().suspect(0, 0);
+            assertHeals();
+            assertThat(node.logs().promised(0)).isEqualTo(1_000_000);
+        }
+    }
+
+    @Test
+    void checkpointThatMarksAPartitionOffline_isLeftToTheOperator() throws IOException {
+        appendThree();
+        node.corrupt(0, "second");
+        node.restart();
+        node.seal();
+        node.restart();
+
+        assertProblem(node.healFrom(leader, third), Remedy.REPLACE_NODE, "the end of");
+        assertThat(node.offlinePartitions()).containsExactly(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, false", "10, true"})
+    void failingDisk_stopsHealing_alsoAfterARestart(int limit, boolean spreads) throws IOException {
+        for (int i = 0; i <= limit; i++) {
+            cluster.append(1, "event");
+            node.seal();
+        }
+        for (int i = 0; i < limit; i++) {
+            node.corrupt(spreads ? i : 0, "event");
+            assertThat(node.healFrom(leader)).isEmpty();
+        }
+        node.restart();
+        node.corrupt(0, "event");
+
+        assertProblem(node.healFrom(leader), Remedy.REPLACE_DISK, "within a day");
+        assertThat(node.offlinePartitions()).containsExactly(1);
+    }
+
+    @Test
+    void nearlyFullDisk_delaysHealing() throws IOException {
+        appendThree();
+        node.seal();
+        node.corrupt(0, "second");
+        node.disk.setUsableBytes(BulkWriteRule.RESERVED_BYTES);
+
+        assertProblem(node.healFrom(leader), Remedy.WAITING, "free space");
+
+        node.disk.setUsableBytes(1L << 30);
+        assertHeals();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 4, 5, 6})
+    void failedSync_isNeverUndoneByHealing(int stepsBefore) throws IOException {
+        appendThree();
+        node.seal();
+        node.corrupt(0, "second");
+        for (int i = 0; i < stepsBefore; i++) {
+            node.step(leader);
+        }
+        node.device.faults().failOnce(DiskFaultInjector.Operation.SYNC, 1);
+        assertThatThrownBy(() -> HealingCluster.appendUncommitted(node, 2, "lost"))
+                .isInstanceOf(IOException.class);
+
+        assertProblem(node.healFrom(leader), Remedy.WAITING, "needs a restart");
+        assertThat(node.bucket().failure()).isNotNull();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"sealed", "cold", "open"})
+    @ScaledTest
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    void powerLossAtEveryFileOperation_onlyDelaysHealing(String kind) throws IOException {
+        cluster.fill(45, random);
+        appendThree();
+        if (kind.equals("cold")) {
+            node.moveToColdStorage();
+        }
+        node.close();
+        if (kind.equals("open")) {
+            node.flip(2, node.offsetOf(2, "second"));
+        } else {
+            node.zero(1, 0, 2_048);
+        }
+        int[] crashPoints;
+        try (HealingNode trial = startSuspectingCopy()) {
+            long before = trial.device.faults().count();
+            assertThat(trial.healFrom(leader)).isEmpty();
+            crashPoints =
+                    IntStream.of(trial.device.faults().crashPoints())
+                            .map(point -> point - (int) before)
+                            .filter(point -> point >= 0)
+                            .toArray();
+        }
+        for (int point : TestScale.sample(crashPoints, 25)) {
+            try (HealingNode copy = startSuspectingCopy()) {
+                copy.device.faults().crashAfter(point);
+                try {
+                    var _ = copy.healFrom(leader);
+                } catch (IOException e) {
+                    assertThat(copy.device.faults().isRunning()).as(e.toString()).isFalse();
+                }
+                copy.losePower(random);
+                copy.store.healer().suspect(0, 1);
+
+                assertThat(copy.healFrom(leader)).as("crash point %d", point).isEmpty();
+                copy.assertEquals(leader);
+            }
+        }
+    }
+
+    private HealingNode startSuspectingCopy() throws IOException {
+        HealingNode copy = node.copy();
+        copy.start();
+        copy.store.healer().suspect(0, 1);
+        return copy;
+    }
+}
