@@ -21,6 +21,7 @@ class PreviousReleaseTest {
                     // Its setup must finish in 300 ms. The current version has the same assertions.
                     "ClientFaultsTest#append_noReply_distinguishesUnknownOutcomeFromUnavailable",
                     "simulation", // depends on internal classes
+                    "groups", // likewise
                     "ArgumentParserTest", // tests a package-private class
                     "OlderClientTest"); // does not use the current client
 
