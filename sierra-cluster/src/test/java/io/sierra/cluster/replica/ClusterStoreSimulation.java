@@ -178,8 +178,8 @@ final class ClusterStoreSimulation {
         for (SimulatedServer server : servers) {
             server.start(DiskFault.NONE);
         }
-        awaitMoves();
-        awaitCleanup();
+        await("all copies are there", this::incomplete);
+        requireProgress();
         hasLostDisk = true; // a lost disk could take the last intact copy of an entry
         CorruptionScenario corruption = new CorruptionScenario(world, network, servers);
         for (int i = world.random().nextInt(MAX_TROUBLES); i >= 0; i--) {
@@ -191,6 +191,7 @@ final class ClusterStoreSimulation {
             pass(world.random().nextLong(1_500) * MILLI);
         }
         stopFaults();
+        clients.stop();
         pass(60 * STEP);
         corruption.suspectAll();
         pass(20 * STEP);
@@ -202,6 +203,7 @@ final class ClusterStoreSimulation {
                 server.startNow();
             }
         }
+        clients.resumeWithoutTombstones();
         requireProgress();
         settle();
         clients.check();

@@ -274,6 +274,10 @@ final class SimulatedProcess {
         }
         for (int bucketId : shownBuckets) {
             for (int partitionId : world.partitioning().partitionsOf(bucketId)) {
+                if (store().failureOf(partitionId) != null) {
+                    seenEnds[partitionId] = 0; // readers use other replicas until it is healed
+                    continue;
+                }
                 try {
                     seenEnds[partitionId] =
                             confirmed.show(

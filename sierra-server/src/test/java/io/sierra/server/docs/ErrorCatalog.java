@@ -137,7 +137,7 @@ final class ErrorCatalog {
                             "After you fix the cause",
                             """
                             If the message names a file and an offset, the data is corrupt or the disk has a bad sector.
-                            The scrub immediately checks the segment if the segment is sealed. If the partition then goes offline, see [Corruption](../operate/corruption.md).
+                            A cluster node immediately checks the segment, as does a single server if the segment is sealed. If the partition then goes offline, see [Corruption](../operate/corruption.md).
 
                             While [cold storage](../operate/cold-storage.md) is unavailable, every command that needs an event from cold storage returns `READERR`.
                             That includes appends, trims, retention policies and Redis Streams consumer groups.
