@@ -159,7 +159,7 @@ final class StatusCommand extends RemoteCommand {
                         client.zonesOf(statuses.getFirst()),
                         client::contactOf,
                         nowMillis)
-                .print(out());
+                .print(client.problems(), out());
         client.copies().forEach((node, copy) -> out().printf("%n%s%n", copy.describe(node)));
         client.zonesOf(statuses.getFirst()).print(out());
         client.clockJumps()

@@ -11,6 +11,7 @@ import io.sierra.server.info.Contact;
 import io.sierra.server.info.Lag;
 import io.sierra.server.info.internal.ClusterNodes;
 import io.sierra.server.info.internal.QuorumReport;
+import io.sierra.server.info.internal.ReplicaProblems;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -63,7 +64,7 @@ final class StatusReport {
         this.nowMillis = nowMillis;
     }
 
-    void print(PrintWriter out) {
+    void print(ReplicaProblems problems, PrintWriter out) {
         out.println(summary());
         printMoves(out);
         printVersions(out);
@@ -73,7 +74,7 @@ final class StatusReport {
                 "lag");
         status.nodes().forEach(member -> print(member, out));
         if (!ClusterNodes.isFenced(status)) {
-            printQuorums(out);
+            printQuorums(problems, out);
         }
         list(
                 "fewer than %d replicas".formatted(status.replicationFactor()),
@@ -140,7 +141,7 @@ final class StatusReport {
     }
 
     /** Lists each partition that cannot commit once, under its cause. */
-    private void printQuorums(PrintWriter out) {
+    private void printQuorums(ReplicaProblems problems, PrintWriter out) {
         Set<Partition> leaderless = new HashSet<>(health.withoutLeader());
         Map<Quorum, List<Partition>> byCause = new EnumMap<>(Quorum.class);
         for (Partition partition : status.partitions()) {
@@ -153,13 +154,19 @@ final class StatusReport {
             boolean hasQuorum = quorum == Quorum.PRESENT;
             list(hasQuorum ? "no leader" : "no quorum", partitions, StatusReport::idOf, out);
             if (quorums.isChecked()) {
-                out.println(
-                        "  "
-                                + (hasQuorum
-                                        ? "enough replicas are up, and are electing a leader"
-                                        : quorum.advice()));
+                out.println("  " + adviceFor(quorum, problems));
             }
         });
+    }
+
+    private static String adviceFor(Quorum quorum, ReplicaProblems problems) {
+        if (quorum == Quorum.PRESENT) {
+            return "enough replicas are up, and are electing a leader";
+        }
+        return quorum != Quorum.LOST && problems.hasCorruptReplica()
+                ? "too many replicas are down or offline. Start the nodes that are down, and follow"
+                        + " the steps for corrupt data below"
+                : quorum.advice();
     }
 
     private void printMoves(PrintWriter out) {
