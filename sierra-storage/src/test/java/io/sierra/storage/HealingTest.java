@@ -3,21 +3,29 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.backup.internal.IdFile;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.internal.ArchiveTiming;
 import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.internal.BulkWriteRule;
 import io.sierra.storage.internal.HealingStatus.Problem;
 import io.sierra.storage.internal.HealingStatus.Remedy;
+import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.ScaledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -402,6 +410,180 @@ final class HealingTest {
 
         assertProblem(node.healFrom(leader), Remedy.REPLACE_DISK, "within a day");
         assertThat(node.offlinePartitions()).containsExactly(1);
+    }
+
+    @Test
+    void corruptUncommittedEntry_isLeftToTheOperator_unlessItCommits() throws IOException {
+        cluster.stage(1, TestStore.key(1), List.of(TestStore.event(1, "pending")));
+        node.sync();
+        node.corrupt(0, "pending");
+
+        assertProblem(node.healFrom(leader), Remedy.REPLACE_NODE, "uncommitted");
+
+        cluster.commit(1);
+        cluster.persistCommits();
+        assertHeals();
+    }
+
+    @Test
+    void openSegmentThatAwaitsADonor_isNotSealedForCompaction() throws IOException {
+        cluster.fill(10, random);
+        cluster.eraseAndTrim();
+        appendThree();
+        node.corrupt(0, "second");
+        node.restart();
+        leader.isReachable = false;
+        assertProblem(node.healFrom(leader), Remedy.WAITING, "not reachable");
+
+        node.compact();
+
+        assertHeals();
+    }
+
+    @Test
+    void donorWithAnAcceptedLoss_suppliesTheSegmentThatHadTheTombstones() throws IOException {
+        cluster.fill(10, random);
+        cluster.eraseAndTrim();
+        leader.compact();
+        IdFile.LOSS.create(leader.disk);
+        leader.restart();
+        node.compact();
+        node.close();
+        node.disk.delete(TestStore.dataFile(0));
+        node.start();
+
+        assertThat(node.healFrom(leader)).isEmpty();
+        node.assertEquals(leader);
+    }
+
+    @Test
+    void segmentThatCannotHeal_doesNotKeepReopeningTheBucket() throws IOException {
+        appendThree();
+        node.seal();
+        cluster.append(1, "later");
+        node.seal();
+        leader.corrupt(0, "second");
+        node.corrupt(0, "second");
+        node.corrupt(1, "later");
+        assertProblem(node.healFrom(leader), Remedy.REPAIR, "no other replica");
+        BucketStore before = node.bucket();
+
+        assertProblem(node.healFrom(leader), Remedy.REPAIR, "no other replica");
+
+        assertThat(node.bucket()).isSameAs(before);
+    }
+
+    @Test
+    void diskThatFillsDuringTheCopy_doesNotCountAsFailing() throws IOException {
+        appendThree();
+        node.seal();
+        node.corrupt(0, "second");
+        int[] failures = {0};
+        node.device
+                .faults()
+                .runBefore(
+                        DiskFaultInjector.Operation.WRITE,
+                        1_000,
+                        () -> {
+                            if (failures[0] < 4
+                                    && node.disk.exists("buckets/00000/healing-0.evts")) {
+                                failures[0]++;
+                                node.disk.setUsableBytes(0);
+                            }
+                        });
+        for (int i = 0; i < 10; i++) {
+            node.step(leader);
+            node.disk.setUsableBytes(1L << 30);
+        }
+
+        assertThat(failures[0]).isEqualTo(4);
+        assertHeals();
+    }
+
+    @Test
+    void tombstoneFromAnotherReplicasLog_survivesTheReopening() throws IOException {
+        appendThree();
+        EraseOrder order =
+                Objects.requireNonNull(
+                        EraseOrder.of(
+                                leader.store.reader(),
+                                2,
+                                StreamId.of("größe2"),
+                                TestStore.key(2),
+                                /* watermark= */ 3,
+                                0,
+                                Long.MAX_VALUE,
+                                /* id= */ null,
+                                /* user= */ null));
+        node.bucket()
+                .applyAhead(
+                        2,
+                        0,
+                        TimeUnit.MILLISECONDS.toNanos(node.nowMillis),
+                        order.event().payload());
+        node.corrupt(0, "second");
+
+        assertThat(node.healFrom(leader)).isEmpty();
+
+        assertThat(TestStore.payloads(node.store, 2)).hasSize(3).doesNotContain("other");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "null",
+                "{}",
+                "unreadable",
+                "{\"segments\":{\"0\":[9]},\"rewrites\":[]}"
+            })
+    void corruptRecordOfHealing_isReplaced(String contents) throws IOException {
+        appendThree();
+        node.corrupt(0, "second");
+        assertThat(node.healFrom()).isNotEmpty();
+        String path = "buckets/00000/healing.json";
+        AtomicFile.write(node.disk, path, contents.getBytes(StandardCharsets.UTF_8));
+        node.restart();
+        if (contents.equals("unreadable")) {
+            node.device.faults().makeUnreadable(path, 0, 512);
+        }
+
+        assertHeals();
+    }
+
+    @Test
+    void localSegmentWithACopyInUnavailableColdStorage_heals() throws IOException {
+        appendThree();
+        node.seal();
+        node.bucket()
+                .archive()
+                .configure(() -> node.device.outside(HealingNode.MOUNT), ArchiveTiming.DEFAULT);
+        node.bucket().archive().move(0, () -> false);
+        assertThat(node.bucket().archive().isPending(0)).isTrue();
+        node.disk.mount(HealingNode.MOUNT, null);
+        node.corrupt(0, "second");
+
+        assertHeals();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void compaction_reportsCorruption_andFinishesAfterHealing(boolean isMissing)
+            throws IOException {
+        cluster.fill(30, random);
+        cluster.eraseAndTrim();
+        if (isMissing) {
+            node.disk.delete(TestStore.dataFile(0));
+        } else {
+            node.flip(0, node.offsetOf(0, HealingCluster.SECRET));
+        }
+        node.compact();
+
+        assertHeals();
+        node.compact();
+
+        assertThat(node.store.eraseStatus(null).waiting()).isZero();
+        assertThat(DiskContentSearcher.in(node.disk, HealingCluster.SECRET)).isEmpty();
     }
 
     @Test

@@ -292,7 +292,7 @@ final class LocalReplica implements ReplicaActions {
         checkForConflict();
     }
 
-    /** Stops voting, acknowledging and leading, permanently (rule D5). */
+    /** Stops voting, acknowledging and leading. Only a new instance resumes (rules D5, R2). */
     void stop(long time) {
         hasFailed = true;
         failedAt = time;

@@ -182,6 +182,8 @@ final class ClusterStoreSimulation {
         requireProgress();
         hasLostDisk = true; // a lost disk could take the last intact copy of an entry
         CorruptionScenario corruption = new CorruptionScenario(world, network, servers);
+        // While the leader's reads fail, the model learns late that a trim is committed.
+        confirmed.excuse((_, event) -> confirmed.mayHaveExpired(event));
         for (int i = world.random().nextInt(MAX_TROUBLES); i >= 0; i--) {
             for (int left = world.random().nextInt(5); left >= 0; left--) {
                 corruption.corrupt();
@@ -205,6 +207,7 @@ final class ClusterStoreSimulation {
         }
         clients.resumeWithoutTombstones();
         requireProgress();
+        confirmed.excuse((_, _) -> false);
         settle();
         clients.check();
         requireErased();

@@ -126,6 +126,15 @@ final class CommittedEventsModel {
         return expired.contains(event.id());
     }
 
+    /** Returns true if a client has sent a trim of the event, which need not be committed. */
+    boolean mayHaveExpired(StoredEvent event) {
+        return tombstones.values().stream()
+                .anyMatch(tombstone ->
+                        tombstone.expiry() != null
+                                && tombstone.streamId().toString().equals(event.streamId())
+                                && event.streamVersion() <= tombstone.lastVersion());
+    }
+
     /** Records a tombstone that a client is about to append. */
     void onTombstone(EventId id, Erasure tombstone) {
         tombstones.put(id, tombstone);

@@ -275,7 +275,11 @@ final class SimulatedProcess {
         for (int bucketId : shownBuckets) {
             for (int partitionId : world.partitioning().partitionsOf(bucketId)) {
                 if (store().failureOf(partitionId) != null) {
-                    seenEnds[partitionId] = 0; // readers use other replicas until it is healed
+                    // Readers use other replicas. A reopening may find that the log has lost its
+                    // end.
+                    seenEnds[partitionId] =
+                            Math.min(
+                                    seenEnds[partitionId], store().reader().watermark(partitionId));
                     continue;
                 }
                 try {

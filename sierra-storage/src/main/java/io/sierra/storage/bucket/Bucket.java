@@ -5,6 +5,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Counter;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.deadline.internal.DeadlineScheduler;
+import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.internal.BackPressureCounts;
@@ -403,7 +404,7 @@ public final class Bucket implements AutoCloseable {
         }
     }
 
-    /** Returns true if a removal has replaced the given store. Waits for a swap in progress. */
+    /** Returns true if a reopening has replaced the given store. Waits for a swap in progress. */
     @Internal
     public boolean isSwappedSince(State before) {
         swapping.readLock().lock();
@@ -454,6 +455,13 @@ public final class Bucket implements AutoCloseable {
                 log.succeed(previous);
             }
             BucketStore store = after.open(_ -> {}, backPressure, deadlines);
+            for (Erasure tombstone : store().compactor().waiting().all()) {
+                // Recovery cannot find a tombstone that came from another replica's log.
+                if (tombstone.number() >= PendingTombstones.AHEAD_OF_LOG
+                        && !changed.contains(tombstone.partitionId())) {
+                    store.compactor().onConfirmed(tombstone);
+                }
+            }
             notes = after.notes();
             recovered = after;
             state = new Open(store);

@@ -303,7 +303,6 @@ public final class BucketArchive {
 
     /** Renames a file over a locked segment's data file, unless the store is closed. */
     void replace(SegmentId segment, String path) throws IOException {
-        beforeErasing(segment.segmentNumber());
         change(() -> {
             device.createDirectories(segment.directory());
             ArchiveNotes.beforeReplacing(device, segment);

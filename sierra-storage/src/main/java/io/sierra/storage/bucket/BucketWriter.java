@@ -3,6 +3,7 @@ package io.sierra.storage.bucket;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.SegmentAllocator.Shortage;
+import io.sierra.storage.bucket.internal.RollPolicy;
 import io.sierra.storage.concurrent.Counter;
 import io.sierra.storage.concurrent.DurationCounts;
 import io.sierra.storage.concurrent.OwnedBy;
@@ -15,6 +16,7 @@ import io.sierra.storage.io.FileWindow;
 import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.segment.Checkpoint;
+import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.ReplicaState;
@@ -107,8 +109,10 @@ final class BucketWriter implements AutoCloseable {
      */
     private boolean rollingOver;
 
-    /** See {@link HealableBucket#keepSegmentOpen}. */
-    @Published private volatile boolean keepsSegmentOpen;
+    @Published private volatile RollPolicy rollPolicy = RollPolicy.ANY_TIME;
+
+    /** The corrupt uncommitted entry that prevented the last early roll, or null. */
+    @Published private volatile @Nullable String corruptCarryOver;
 
     /** Why the last attempt to create a segment failed, or null if it succeeded. */
     @Published private volatile @Nullable Shortage rollShortage;
@@ -385,7 +389,7 @@ final class BucketWriter implements AutoCloseable {
     private @Nullable Failure rollOver(
             long neededBytes, boolean releasesSpace, @Nullable DiskReserve reserve)
             throws IOException {
-        if (keepsSegmentOpen && !rollingOver) {
+        if (rollPolicy == RollPolicy.NEVER && !rollingOver) {
             return backPressure(Cause.UNCOMMITTED);
         }
         Failure rejection = makeAllDurable();
@@ -447,8 +451,26 @@ final class BucketWriter implements AutoCloseable {
     }
 
     /** Any thread. */
-    void keepSegmentOpen(boolean keepsOpen) {
-        keepsSegmentOpen = keepsOpen;
+    void setRollPolicy(RollPolicy policy) {
+        rollPolicy = policy;
+    }
+
+    /** Any thread. */
+    @Nullable String corruptCarryOver() {
+        return corruptCarryOver;
+    }
+
+    /** Rolls a segment that is not full, so that appends can continue if the roll is impossible. */
+    private @Nullable Failure rollEarly(boolean releasesSpace) throws IOException {
+        if (rollPolicy != RollPolicy.ANY_TIME) {
+            return new Failure.ReadFailed("the open segment must be healed first");
+        }
+        try {
+            return rollOver(/* neededBytes= */ 0, releasesSpace, DiskReserve.DELETION);
+        } catch (CorruptSegmentException e) {
+            corruptCarryOver = e.getMessage();
+            return new Failure.ReadFailed(String.valueOf(e.getMessage()));
+        }
     }
 
     /** Records why no segment can be created, logging each reason only once. */
@@ -465,6 +487,7 @@ final class BucketWriter implements AutoCloseable {
     }
 
     private void onRollSucceeded() {
+        corruptCarryOver = null;
         rollingOver = false;
         if (rollShortage != null) {
             if (segmentWriter.shortage() == null) {
@@ -483,12 +506,7 @@ final class BucketWriter implements AutoCloseable {
     @Nullable String rollOpenSegment() throws IOException {
         Shortage shortage = shortageOfSegment(DiskReserve.DELETION, uncommittedBytes);
         Failure rejection =
-                shortage == null
-                        ? rollOver(
-                                /* neededBytes= */ 0,
-                                /* releasesSpace= */ false,
-                                DiskReserve.DELETION)
-                        : toFailure(shortage);
+                shortage == null ? rollEarly(/* releasesSpace= */ false) : toFailure(shortage);
         return rejection == null ? null : rejection.toString();
     }
 
@@ -499,7 +517,7 @@ final class BucketWriter implements AutoCloseable {
         }
         noteDurableEnd();
         boolean truncate = canTruncate() && segmentWriter.stagedEnd() == markedDurableEnd;
-        return rollOver(/* neededBytes= */ 0, truncate, DiskReserve.DELETION) == null;
+        return rollEarly(truncate) == null;
     }
 
     /** See {@link SpareSegment#release}. */

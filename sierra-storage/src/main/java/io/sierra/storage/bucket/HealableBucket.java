@@ -1,6 +1,7 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.protocol.internal.Internal;
+import io.sierra.storage.bucket.internal.RollPolicy;
 import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
@@ -17,10 +18,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The access that healing has to an open bucket, until the bucket is reopened. Thread-safe. */
 @Internal
 public final class HealableBucket {
+    private static final Logger LOG = LoggerFactory.getLogger(HealableBucket.class);
+
     private final Bucket bucket;
     private final BucketStore store;
     private final RecoveredBucket recovered;
@@ -102,7 +107,7 @@ public final class HealableBucket {
         return store.compactor().waiting().confirmed();
     }
 
-    /** Returns the number from which compaction has completed none of a partition's tombstones. */
+    /** Returns one more than the highest number of a partition's compacted tombstones. */
     public long endOfCompactedTombstones(int partitionId) {
         return Math.max(
                 store.nextErasure(partitionId),
@@ -111,9 +116,7 @@ public final class HealableBucket {
 
     /** Returns the number below which compaction has completed all of a partition's tombstones. */
     public long firstUncompactedTombstone(int partitionId) {
-        if (store.replicatedLogs().mayHaveLoss(partitionId)) {
-            return 0; // any tombstone may be lost
-        }
+
         long end = endOfCompactedTombstones(partitionId);
         return store.compactor().waiting().all().stream()
                 .filter(tombstone -> tombstone.partitionId() == partitionId)
@@ -143,11 +146,20 @@ public final class HealableBucket {
         }
     }
 
+    public void setRollPolicy(RollPolicy policy) {
+        store.writer().setRollPolicy(policy);
+    }
+
     /**
-     * Delays the next segment, whose checkpoint would permanently mark the logs with unknown ends.
+     * Describes a corrupt uncommitted entry that keeps the open segment from being sealed, or null.
      */
-    public void keepSegmentOpen(boolean keepsOpen) {
-        store.writer().keepSegmentOpen(keepsOpen);
+    public @Nullable String corruptUncommittedEntry() {
+        return store.writer().corruptCarryOver();
+    }
+
+    /** Throws if this store may not delete the segment's file in cold storage. */
+    public void requireReplaceable(int number) throws IOException {
+        store.archive().beforeErasing(number);
     }
 
     /** Returns true if a segment has no file. Throws during an outage of cold storage. */
@@ -203,7 +215,15 @@ public final class HealableBucket {
         store.compressor().afterCompaction(segment);
         device().syncDirectory(segment.directory());
         device().syncDirectory(SegmentId.bucketDirectory(store.bucketId()));
-        store.archive().settle(segment, isCancelled);
+        try {
+            store.archive().settle(segment, isCancelled);
+        } catch (IOException e) {
+            // The copy's note remains, so the archiver or the next compaction deletes the copy.
+            LOG.warn(
+                    "cannot delete the corrupt copy of {} from cold storage yet: {}",
+                    segment.dataFile(),
+                    e.toString());
+        }
     }
 
     /** Asks the bucket thread to reopen the bucket. */

@@ -18,6 +18,7 @@ import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -131,7 +132,7 @@ public final class SegmentCompressor {
     /** Schedules a retry. A corrupt segment is not pending, because it probably needs a repair. */
     private CompressionStatus failed(int number, Throwable cause) {
         boolean isCorrupt = cause instanceof CorruptSegmentException;
-        if (isCorrupt) {
+        if (isCorrupt || cause instanceof NoSuchFileException) {
             onCorruptFrame.accept(FrameLocation.pack(number, 0));
         }
         long delayMillis = isCorrupt ? TimeUnit.DAYS.toMillis(1) : RETRY_MILLIS;

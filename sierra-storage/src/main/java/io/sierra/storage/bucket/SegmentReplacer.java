@@ -14,6 +14,7 @@ import io.sierra.storage.log.SegmentEnd;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -114,6 +115,13 @@ final class SegmentReplacer {
                 outcome = erase(segment, tombstones, partitionIds, isUrgent);
             } catch (CorruptSegmentException e) {
                 outcome = Outcome.skipped(String.valueOf(e.getMessage()));
+            } catch (NoSuchFileException e) {
+                if (files.device().exists(segment.dataFile())) {
+                    throw e;
+                }
+                outcome =
+                        Outcome.skipped(
+                                files.device().describe(segment.dataFile()) + " is missing");
             }
             archive.afterErasing(segment, isClosed);
             return outcome;

@@ -4,6 +4,7 @@ import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketReopening;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.HealableBucket;
+import io.sierra.storage.bucket.internal.RollPolicy;
 import io.sierra.storage.healing.internal.SegmentTask.Stage;
 import io.sierra.storage.internal.HealingStatus;
 import io.sierra.storage.internal.HealingStatus.Problem;
@@ -52,9 +53,11 @@ final class BucketHealer {
     private final SegmentTasks tasks;
 
     /** For each offline partition, its count of failures when their causes were searched. */
-    private final Map<Integer, Integer> explainedFailures = new HashMap<>();
+    private final Map<Integer, Integer> handledFailureCounts = new HashMap<>();
 
-    /** The store that {@link #explainedFailures} refers to, and the time when it was first seen. */
+    /**
+     * The store that {@link #handledFailureCounts} refers to, and the time when it was first seen.
+     */
     private @Nullable BucketStore store;
 
     private long openedMillis;
@@ -94,7 +97,7 @@ final class BucketHealer {
         if (reopening != null) {
             onReopened(bucket, reopening.failure());
         }
-        explainOfflinePartitions(bucket);
+        createTasksForOfflinePartitions(bucket);
         boolean hasAdvanced = false;
         for (SegmentTask task : tasks.all()) {
             if (task.dueMillis <= context.now() && !context.isCancelled().getAsBoolean()) {
@@ -146,25 +149,21 @@ final class BucketHealer {
      * Creates the tasks for partitions that recovery, an index rebuild or an older release took
      * offline.
      */
-    private void explainOfflinePartitions(HealableBucket bucket) throws IOException {
+    private void createTasksForOfflinePartitions(HealableBucket bucket) throws IOException {
         int open = bucket.openSegment().number();
         if (!bucket.store().equals(store)) {
             patchableSegment = canRestoreLogEnds(bucket, open) ? open : -1;
             store = bucket.store();
             openedMillis = context.now();
-            explainedFailures.clear();
+            handledFailureCounts.clear();
         }
         patchesOpenSegment = patchableSegment == open;
-        bucket.keepSegmentOpen(
-                patchesOpenSegment
-                        && context.now() - openedMillis < KEEP_OPEN_MILLIS
-                        && tasks.all().stream()
-                                .noneMatch(task -> task.segment == open && task.needsOperator()));
+        bucket.setRollPolicy(rollPolicy());
         for (int id : bucket.partitionIds()) {
             int failures = bucket.failuresOf(id);
             String damage = bucket.store().damageOf(id);
             if (damage == null
-                    || failures == explainedFailures.getOrDefault(id, 0)
+                    || failures == handledFailureCounts.getOrDefault(id, 0)
                     || isUnhealable(bucket, id)) {
                 continue;
             }
@@ -175,9 +174,21 @@ final class BucketHealer {
             if (named >= 0 && named <= open) {
                 tasks.confirm(named, List.of(id), damage);
             }
-            var _ = reindexGaps(bucket, id, damage);
-            explainedFailures.put(id, failures);
+            var _ = scheduleReindexing(bucket, id, damage);
+            handledFailureCounts.put(id, failures);
         }
+    }
+
+    private RollPolicy rollPolicy() {
+        if (!patchesOpenSegment
+                || tasks.all().stream()
+                        .anyMatch(
+                                task -> task.segment == patchableSegment && task.needsOperator())) {
+            return RollPolicy.ANY_TIME;
+        }
+        return context.now() - openedMillis < KEEP_OPEN_MILLIS
+                ? RollPolicy.NEVER
+                : RollPolicy.WHEN_FULL;
     }
 
     /** A log's end can be restored only from the segment in which recovery has lost that end. */
@@ -195,7 +206,7 @@ final class BucketHealer {
     }
 
     /** Returns true if the indexes lack events of the partition. */
-    private boolean reindexGaps(HealableBucket bucket, int partitionId, String damage)
+    private boolean scheduleReindexing(HealableBucket bucket, int partitionId, String damage)
             throws IOException {
         Set<Integer> segments = IndexGaps.of(bucket, partitionId);
         if (patchesOpenSegment) {
@@ -217,7 +228,9 @@ final class BucketHealer {
                                 task.isConfirmed()
                                         && task.stage != Stage.READY
                                         && task.remedy == Remedy.HEALING);
-        if (isProgressing || (ready.isEmpty() && healed.isEmpty())) {
+        if (isProgressing
+                || (healed.isEmpty()
+                        && ready.stream().allMatch(SegmentTask::isReadyWithoutChanges))) {
             return;
         }
         // Without a rewrite, the cause may remain, and the bucket must not reopen continually.
@@ -226,12 +239,12 @@ final class BucketHealer {
                 context.now() + (hasRewritten ? RETRY_MILLIS : context.options().maxRetryMillis());
         for (int id : healed.keySet()) {
             if (bucket.failuresOf(id) > 0
-                    && reindexGaps(
+                    && scheduleReindexing(
                             bucket, id, Objects.requireNonNull(bucket.store().damageOf(id)))) {
                 return;
             }
         }
-        if (isOpenSegmentRecoverable(bucket)) {
+        if (checkOpenSegment(bucket)) {
             reopening =
                     bucket.requestReopening(
                             new BucketReopening.Changes(
@@ -258,16 +271,25 @@ final class BucketHealer {
                     && tasks.all().stream()
                             .noneMatch(task ->
                                     task.stage != Stage.READY && task.partitionIds.contains(id))) {
-                healed.put(id, explainedFailures.getOrDefault(id, 0));
+                healed.put(id, handledFailureCounts.getOrDefault(id, 0));
             }
         }
         return healed;
     }
 
-    /** A corrupt open segment is sealed first, because only memory may have its promises. */
-    private boolean isOpenSegmentRecoverable(HealableBucket bucket) throws IOException {
+    /**
+     * Returns false if the open segment is corrupt and must be sealed first, because only memory
+     * may have its promises.
+     */
+    private boolean checkOpenSegment(HealableBucket bucket) throws IOException {
         int open = bucket.openSegment().number();
-        String problem = patchesOpenSegment ? null : SegmentScan.of(bucket, open).problem();
+        if (patchesOpenSegment) {
+            return true;
+        }
+        if (tasks.all().stream().anyMatch(task -> task.segment == open && task.isConfirmed())) {
+            return false;
+        }
+        String problem = SegmentScan.of(bucket, open).problem();
         if (problem != null) {
             tasks.confirm(open, List.of(), problem);
         }
@@ -292,7 +314,7 @@ final class BucketHealer {
             if (task.fetchedEntries >= 0) {
                 healedSegments++;
                 LOG.warn(
-                        "healed segment {} of bucket {} with {} log entries from other replicas;"
+                        "healed segment {} of bucket {} (log entries from other replicas: {});"
                                 + " check the disk, which may be failing",
                         task.segment,
                         source.bucketId(),
@@ -310,7 +332,7 @@ final class BucketHealer {
     HealingStatus status() {
         List<Problem> problems = new ArrayList<>();
         for (SegmentTask task : tasks.all()) {
-            if (task.stage != Stage.SUSPECTED) {
+            if (task.stage != Stage.SUSPECTED && !task.isReadyWithoutChanges()) {
                 problems.add(task.describe(source.bucketId()));
             }
         }
@@ -319,13 +341,17 @@ final class BucketHealer {
             List<Integer> unhealable =
                     bucket.partitionIds().stream().filter(id -> isUnhealable(bucket, id)).toList();
             if (!unhealable.isEmpty()) {
+                problems.removeIf(problem ->
+                        unhealable.containsAll(problem.partitionIds())
+                                && problem.remedy() == Remedy.HEALING);
                 problems.add(
                         new Problem(
                                 source.bucketId(),
                                 unhealable,
                                 Remedy.REPLACE_NODE,
-                                "the end of the log is unknown; the corruption: "
-                                        + source.damageOf(unhealable.getFirst())));
+                                SegmentTask.describe(
+                                        "the end of the log is unknown",
+                                        String.valueOf(source.damageOf(unhealable.getFirst())))));
             }
         }
         return new HealingStatus(healedSegments, problems);

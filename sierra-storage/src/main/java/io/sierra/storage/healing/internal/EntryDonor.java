@@ -51,6 +51,10 @@ public final class EntryDonor {
             throw new IOException("the bucket is not open");
         }
         long firstUncompacted = bucket.firstUncompactedTombstone(partitionId);
+        if (firstUncompacted > 0 && bucket.store().replicatedLogs().mayHaveLoss(partitionId)) {
+            firstUncompacted =
+                    TombstoneFilter.read(bucket, partitionId, 0, firstUncompacted, _ -> {});
+        }
         List<EncodedEntry> entries = readRecent(bucket, request);
         return new Donors.Reply(
                 entries.isEmpty() ? search(bucket, request) : entries, firstUncompacted);

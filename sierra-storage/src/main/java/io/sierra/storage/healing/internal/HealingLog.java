@@ -1,12 +1,12 @@
 package io.sierra.storage.healing.internal;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.storage.bucket.HealableBucket;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -60,8 +60,16 @@ final class HealingLog {
         }
         try {
             contents = Json.MAPPER.readValue(AtomicFile.read(device, path), Contents.class);
-        } catch (JsonProcessingException e) {
-            LOG.warn("{} cannot be parsed: {}", device.describe(path), e.getOriginalMessage());
+            if (contents == null
+                    || !contents.segments.values().stream()
+                            .allMatch(
+                                    ids -> ids != null && bucket.partitionIds().containsAll(ids))) {
+                throw new IOException("the file names no partitions of this bucket");
+            }
+        } catch (UnreachableException e) {
+            throw e; // no file descriptor is free
+        } catch (IOException e) {
+            LOG.warn("{} cannot be read: {}", device.describe(path), e.getMessage());
             List<Integer> offline =
                     bucket.partitionIds().stream()
                             .filter(id -> bucket.store().damageOf(id) != null)
@@ -101,6 +109,14 @@ final class HealingLog {
         List<Rewrite> rewrites = new ArrayList<>(recentRewrites());
         rewrites.add(new Rewrite(segment, clock.millis()));
         write(new Contents(contents.segments, rewrites));
+    }
+
+    /** Takes back the rewrites since an earlier result of {@link #recentRewrites}. */
+    void restoreRewrites(List<Rewrite> earlier) throws IOException {
+        if (!earlier.equals(recentRewrites())) {
+            contents = new Contents(contents.segments, earlier); // even if the disk is full
+            write(contents);
+        }
     }
 
     private void write(Contents changed) throws IOException {

@@ -135,8 +135,9 @@ final class SegmentHealer implements AutoCloseable {
     private void requireHealable() throws IOException {
         if (successor == null && scan.checkpoint() == null) {
             throw new HealingException(
-                    Remedy.REPLACE_NODE, "the open segment has lost its checkpoint");
+                    Remedy.REPLACE_NODE, "the open segment's checkpoint is corrupt");
         }
+
         if (successor != null && successor.checkpoint.stream().anyMatch(Position::damaged)) {
             throw new HealingException(
                     Remedy.REPLACE_NODE, "the next segment does not record the end of every log");

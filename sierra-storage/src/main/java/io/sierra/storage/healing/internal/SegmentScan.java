@@ -85,7 +85,7 @@ final class SegmentScan {
         String file = search.frame().file();
         try {
             if (!window.cover(0, SegmentHeader.LENGTH_BYTES)) {
-                throw new CorruptSegmentException(file + " has lost its beginning");
+                throw new CorruptSegmentException(file + ": the header is truncated");
             }
             SegmentHeader found =
                     SegmentHeader.decode(window.bytes().asByteBuffer(), segment, file);

@@ -59,6 +59,11 @@ final class SegmentTask {
         return stage.compareTo(Stage.CONFIRMED) >= 0;
     }
 
+    /** Returns true if the segment was found intact, and its index current. */
+    boolean isReadyWithoutChanges() {
+        return stage == Stage.READY && fetchedEntries < 0 && !isIndexStale;
+    }
+
     boolean needsOperator() {
         return remedy != Remedy.HEALING && remedy != Remedy.WAITING;
     }
@@ -88,6 +93,10 @@ final class SegmentTask {
                 bucketId,
                 List.copyOf(partitionIds),
                 remedy,
-                obstacle.isEmpty() ? problem : obstacle + "; the corruption: " + problem);
+                obstacle.isEmpty() ? problem : describe(obstacle, problem));
+    }
+
+    static String describe(String obstacle, String problem) {
+        return "%s (corruption: %s)".formatted(obstacle, problem);
     }
 }

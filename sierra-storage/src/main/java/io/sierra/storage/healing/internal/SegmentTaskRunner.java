@@ -5,6 +5,7 @@ import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.HealableBucket;
 import io.sierra.storage.healing.internal.SegmentTask.Stage;
 import io.sierra.storage.internal.HealingStatus.Remedy;
+import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
@@ -50,7 +51,7 @@ final class SegmentTaskRunner {
     void run(SegmentTask task) throws IOException {
         switch (task.stage) {
             case SUSPECTED, RECHECKING, CONFIRMED -> {
-                if (!task.isConfirmed() || isSealedOrPatchable(task)) {
+                if (!task.isConfirmed() || prepareRewrite(task)) {
                     bucket.withLock(
                             task.segment, context.isCancelled(), () -> checkAndRewrite(task));
                 }
@@ -70,8 +71,11 @@ final class SegmentTaskRunner {
         }
     }
 
-    /** Has the open segment sealed, which stores the promises and log ends that are in memory. */
-    private boolean isSealedOrPatchable(SegmentTask task) throws IOException {
+    /**
+     * Returns true if the segment can be rewritten. Otherwise requests its sealing, which stores
+     * the promises and log ends that are in memory.
+     */
+    private boolean prepareRewrite(SegmentTask task) throws IOException {
         BucketStore store = bucket.store();
         boolean isOpen = task.segment == bucket.openSegment().number();
         if (task.segment < store.indexedSegments() || (isOpen && patchesOpenSegment)) {
@@ -79,6 +83,9 @@ final class SegmentTaskRunner {
         }
         if (isOpen) {
             store.endSegmentSoon(task.segment);
+            if (bucket.corruptUncommittedEntry() != null) {
+                throw new HealingException(Remedy.REPLACE_NODE, "an uncommitted entry is corrupt");
+            }
         }
         String obstacle =
                 store.readOnlyReason() == null
@@ -172,10 +179,10 @@ final class SegmentTaskRunner {
             SegmentHealer.@Nullable Successor successor)
             throws IOException {
         requireBelowLimits(task);
+        bucket.requireReplaceable(task.segment);
         deleteTemporaryFiles(bucket, tasks);
         try {
-            SegmentHealer.Copy copy =
-                    healer.writeCopy(context.donors(), () -> tasks.log().addRewrite(task.segment));
+            SegmentHealer.Copy copy = writeCopy(task, healer);
             task.fetchedEntries = copy.fetchedEntries();
             task.isIndexStale |=
                     !copy.matchesIndex() || copy.hasExpiredEvents() || scan.checkpoint() == null;
@@ -200,6 +207,24 @@ final class SegmentTaskRunner {
             }
         } finally {
             deleteTemporaryFiles(bucket, tasks);
+        }
+    }
+
+    /**
+     * An attempt counts toward the limits, unless it fails for another reason than a faulty disk.
+     */
+    private SegmentHealer.Copy writeCopy(SegmentTask task, SegmentHealer healer)
+            throws IOException {
+        List<HealingLog.Rewrite> before = tasks.log().recentRewrites();
+        try {
+            return healer.writeCopy(context.donors(), () -> tasks.log().addRewrite(task.segment));
+        } catch (IOException e) {
+            if (e instanceof HealingException
+                    || e instanceof UnreachableException
+                    || !bucket.hasSpace(0)) {
+                tasks.log().restoreRewrites(before);
+            }
+            throw e;
         }
     }
 

@@ -40,7 +40,7 @@ public final class StoreHealer {
         this.buckets = buckets;
     }
 
-    /** Has a segment checked for corruption. */
+    /** Schedules a check of a segment for corruption. */
     public void suspect(int bucketId, int segmentNumber) {
         suspects.computeIfAbsent(bucketId, _ -> ConcurrentHashMap.newKeySet()).add(segmentNumber);
     }
@@ -60,11 +60,24 @@ public final class StoreHealer {
             try {
                 hasAdvanced |= step(bucket, open, context);
                 obstacles.remove(id);
-            } catch (IOException e) {
-                LOG.debug("cannot heal bucket {}", id, e);
+            } catch (IOException | RuntimeException | InternalError e) {
+                boolean isExpected = e instanceof IOException;
+                String message = isExpected ? String.valueOf(e.getMessage()) : e.toString();
+                if (obstacle == null || !obstacle.message.equals(message)) {
+                    LOG.warn(
+                            "healing of bucket {} is suspended: {}",
+                            id,
+                            message,
+                            isExpected ? null : e);
+                }
                 obstacles.put(
                         id,
-                        new Obstacle(String.valueOf(e.getMessage()), context.now() + RETRY_MILLIS));
+                        new Obstacle(
+                                message,
+                                context.now()
+                                        + (isExpected
+                                                ? RETRY_MILLIS
+                                                : context.options().maxRetryMillis())));
             }
             publishStatus(bucket);
         }
@@ -112,9 +125,8 @@ public final class StoreHealer {
                                                     problem.bucketId(),
                                                     problem.partitionIds(),
                                                     Remedy.WAITING,
-                                                    obstacle.message
-                                                            + "; the corruption: "
-                                                            + problem.detail()))
+                                                    SegmentTask.describe(
+                                                            obstacle.message, problem.detail())))
                             .toList();
             status = new HealingStatus(status.healedSegments(), blocked);
         }

@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * Applies this replica's tombstones to the fetched entries of one partition, so that erased content
@@ -102,19 +103,37 @@ final class TombstoneFilter {
             return;
         }
         Erasures loaded = new Erasures();
-        if (end - first > MAX_TOMBSTONES || !read(first, end, loaded)) {
-            throw new IOException("the node has not compacted the deleted events yet");
+        if (end - first > MAX_TOMBSTONES) {
+            throw new IOException("has yet to compact %d tombstones".formatted(end - first));
+        }
+        long unreadable = read(bucket, partitionId, first, end, loaded::add);
+        if (unreadable < end) {
+            throw new IOException(
+                    "has not compacted tombstone %d, which this node cannot read"
+                            .formatted(unreadable));
         }
         compacted = loaded;
         loadedFirst = first;
         loadedEnd = end;
     }
 
-    /** Returns false if corruption hides any of the tombstones. */
-    private boolean read(long first, long end, Erasures loaded) throws IOException {
+    /**
+     * Reads tombstones up to the first that is lost or corrupt, and returns that number or {@code
+     * end}.
+     */
+    static long read(
+            HealableBucket bucket,
+            int partitionId,
+            long first,
+            long end,
+            Consumer<Erasure> receiver)
+            throws IOException {
         long[] next = {first};
         EventVisitor visitor =
                 event -> {
+                    if (event.streamVersion() != next[0]) {
+                        return false;
+                    }
                     Erasure tombstone =
                             Erasure.parse(
                                     partitionId,
@@ -123,7 +142,7 @@ final class TombstoneFilter {
                                     event.timestampNanos(),
                                     EventViews.payloadOf(event));
                     if (tombstone != null) {
-                        loaded.add(tombstone);
+                        receiver.accept(tombstone);
                     }
                     next[0]++;
                     return true;
@@ -142,8 +161,8 @@ final class TombstoneFilter {
                                     /* watermark= */ Long.MAX_VALUE,
                                     visitor));
         } catch (CorruptSegmentException | NoSuchFileException | PartitionFailedException _) {
-            return false;
+            // The result shows how far the scan got.
         }
-        return next[0] == end;
+        return next[0];
     }
 }

@@ -6,7 +6,9 @@ import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.healing.internal.EntryDonor;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.ArrayBlockingQueue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -15,9 +17,6 @@ import org.slf4j.LoggerFactory;
 /** Answers the requests of healing nodes, on a thread that exists only while requests arrive. */
 final class DonorService {
     private static final Logger LOG = LoggerFactory.getLogger(DonorService.class);
-
-    /** Each node sends one request at a time. */
-    private static final int MAX_WAITING = 64;
 
     private static final long IDLE_SECONDS = 30;
 
@@ -28,6 +27,9 @@ final class DonorService {
     private final Sender sender;
     private final ThreadPoolExecutor thread;
 
+    /** The nodes whose request is queued or running. */
+    private final Set<Integer> waitingNodes = ConcurrentHashMap.newKeySet();
+
     DonorService(List<Bucket> buckets, Sender sender) {
         this.sender = sender;
         this.thread =
@@ -36,18 +38,22 @@ final class DonorService {
                         1,
                         IDLE_SECONDS,
                         TimeUnit.SECONDS,
-                        new ArrayBlockingQueue<>(MAX_WAITING),
+                        new LinkedBlockingQueue<>(),
                         Thread.ofPlatform().daemon().name("sierra-healing-donor").factory(),
                         new ThreadPoolExecutor.DiscardPolicy());
         this.thread.allowCoreThreadTimeOut(true);
         this.donor = ThreadLocal.withInitial(() -> new EntryDonor(buckets));
     }
 
-    /** Never blocks. A request that is dropped times out. */
+    /**
+     * Never blocks. Accepts one request per node at a time, because nodes repeat their requests.
+     */
     void onRequest(int node, long number, MessageReader in) {
-        thread.execute(() -> {
-            var _ = sender.send(node, answer(node, number, in));
-        });
+        if (waitingNodes.add(node)) {
+            thread.execute(() -> {
+                var _ = sender.send(node, answer(node, number, in));
+            });
+        }
     }
 
     private byte[] answer(int node, long number, MessageReader in) {
@@ -57,6 +63,8 @@ final class DonorService {
         } catch (IOException | RuntimeException e) {
             LOG.warn("cannot supply log entries to node {}: {}", node, e.toString());
             return HealingMessages.encodeFailure(number, String.valueOf(e.getMessage()));
+        } finally {
+            waitingNodes.remove(node);
         }
     }
 

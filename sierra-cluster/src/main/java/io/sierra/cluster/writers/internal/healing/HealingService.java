@@ -16,16 +16,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Heals this node's store on a background thread, and supplies entries to other nodes. Thread-safe.
  */
 public final class HealingService {
-    private static final Logger LOG = LoggerFactory.getLogger(HealingService.class);
+
     private static final Duration INTERVAL = Duration.ofMillis(200);
-    private static final Duration PAUSE_AFTER_ERROR = Duration.ofMinutes(1);
 
     private final StoreHealer healer;
     private final Peers peers;
@@ -75,15 +72,10 @@ public final class HealingService {
                         .filter(ClusterStatus.Member::takesPart)
                         .map(ClusterStatus.Member::index)
                         .collect(Collectors.toSet());
-        try {
-            if (!before.containsAll(reachable)) {
-                healer.retryNow();
-            }
-            return healer.step(Objects.requireNonNull(context));
-        } catch (RuntimeException | InternalError e) {
-            LOG.error("healing failed, and will be retried in a minute", e);
-            return task.sleep(PAUSE_AFTER_ERROR);
+        if (!before.containsAll(reachable)) {
+            healer.retryNow();
         }
+        return healer.step(Objects.requireNonNull(context));
     }
 
     /** Receives one of the {@link HealingMessages}. Never blocks. */

@@ -24,7 +24,8 @@ final class RemoteDonors implements Donors {
     /** A donor may first have to scan a segment in cold storage. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    private static final long POLL_MILLIS = 100;
+    /** The transport may lose a message, for example while a link is being established. */
+    private static final long RESEND_MILLIS = 500;
 
     private final HealingService.Peers peers;
     private final Sender sender;
@@ -58,16 +59,16 @@ final class RemoteDonors implements Donors {
 
     @Override
     public Reply fetch(int node, Request request) throws IOException {
-        requireDonor(node);
         long start = System.nanoTime();
         long number = ThreadLocalRandom.current().nextLong();
         BlockingQueue<MessageReader> replies = new ArrayBlockingQueue<>(1);
         awaited.put(number, replies);
         try {
-            if (!sender.send(node, HealingMessages.encodeRequest(number, request))) {
-                throw new IOException("not reachable");
-            }
-            Reply reply = HealingMessages.decodeReply(await(node, replies, start));
+
+            Reply reply =
+                    HealingMessages.decodeReply(
+                            exchange(
+                                    node, HealingMessages.encodeRequest(number, request), replies));
             long bytes = reply.entries().stream().mapToLong(EncodedEntry::lengthBytes).sum();
             LockSupport.parkNanos(
                     start + TimeUnit.SECONDS.toNanos(bytes) / bytesPerSecond - System.nanoTime());
@@ -77,15 +78,17 @@ final class RemoteDonors implements Donors {
         }
     }
 
-    private MessageReader await(int node, BlockingQueue<MessageReader> replies, long startNanos)
+    private MessageReader exchange(int node, byte[] request, BlockingQueue<MessageReader> replies)
             throws IOException {
+        long start = System.nanoTime();
         try {
-            while (System.nanoTime() - startNanos < TIMEOUT.toNanos()) {
-                MessageReader reply = replies.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
+            while (System.nanoTime() - start < TIMEOUT.toNanos()) {
+                requireDonor(node);
+                var _ = sender.send(node, request.clone());
+                MessageReader reply = replies.poll(RESEND_MILLIS, TimeUnit.MILLISECONDS);
                 if (reply != null) {
                     return reply;
                 }
-                requireDonor(node);
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
