@@ -167,7 +167,8 @@ public final class RepairPlanner {
         problems.add(
                 "partition "
                         + partitionId
-                        + " stays offline: this replica cannot determine whether its last entries"
+                        + " stays offline, even with --accept-loss:"
+                        + " this replica cannot determine whether its last entries"
                         + " are committed. If the other replicas are intact, replace this node."
                         + " Otherwise, save the events with sierradb dump --for-import");
     }
