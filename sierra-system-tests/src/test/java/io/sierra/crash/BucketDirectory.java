@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
-/** Locates and corrupts the files of a bucket while no server has the store open. */
+/** Locates and corrupts the files of a bucket. */
 final class BucketDirectory {
     private static final int BLOCK_BYTES = 4_096;
 
@@ -93,6 +93,16 @@ final class BucketDirectory {
             access.seek(contentEnd(file) / 2);
             access.write(new byte[Math.min(BLOCK_BYTES, (int) (contentEnd(file) / 4))]);
         }
+    }
+
+    /** Zeroes a random sector that is full of data, and returns its offset. */
+    long zeroSector(Path file) throws IOException {
+        long offset = random.nextLong(contentEnd(file) / BLOCK_BYTES) * BLOCK_BYTES;
+        try (RandomAccessFile access = new RandomAccessFile(file.toFile(), "rw")) {
+            access.seek(offset);
+            access.write(new byte[BLOCK_BYTES]);
+        }
+        return offset;
     }
 
     /** Truncates a file to half of its length, ignoring trailing zeros. */

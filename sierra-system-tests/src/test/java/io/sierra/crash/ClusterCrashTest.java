@@ -12,6 +12,11 @@ final class ClusterCrashTest extends AbstractScenarioTest {
     }
 
     @Test
+    void lostSector_heals_andFailsNoAppendOrFeed() throws Exception {
+        run("healing", /* rounds= */ 1);
+    }
+
+    @Test
     void killedWorkers_processEveryEntry_andStoreEachResultOnce() throws Exception {
         run("workers", /* rounds= */ 1);
     }

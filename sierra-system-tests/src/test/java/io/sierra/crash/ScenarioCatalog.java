@@ -82,6 +82,10 @@ final class ScenarioCatalog {
                             "a node of a cluster starts again with an empty disk",
                             ClusterFaultScenarios::wipe),
                     Scenario.of(
+                            "healing",
+                            "a random node loses a sector every minute, under appends and feeds",
+                            HealingScenario::run),
+                    Scenario.of(
                             "small-volumes",
                             "well-filled volumes are replaced under load, and restored from a"
                                     + " backup",
