@@ -18,7 +18,7 @@ final class SourceRulesTest {
                     "sierra-client",
                     61,
                     "sierra-storage",
-                    192,
+                    197,
                     "sierra-cluster",
                     121,
                     "sierra-server",

@@ -32,6 +32,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /** A one-bucket replica in memory, whose clock, healer and bucket thread a test runs. */
+@SuppressWarnings("NullAway.Init") // set by start()
 final class HealingNode implements AutoCloseable {
     static final int PARTITIONS = 3;
     static final String MOUNT = "/mnt/archive";

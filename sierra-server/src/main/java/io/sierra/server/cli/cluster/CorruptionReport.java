@@ -31,8 +31,8 @@ record CorruptionReport(
                         nextStep(problem.node(), remedy.get()));
             } else {
                 out.printf(
-                        "%nnode %d cannot replicate: %s%n  the node's log gives the cause. A node"
-                                + " before version 0.9.0 needs an upgrade to heal corruption%n",
+                        "%nnode %d cannot replicate: %s%n  the node's log gives the cause, such as"
+                                + " a full disk, or corruption on a version before 0.9.0%n",
                         problem.node(), partitionsOf(problem));
             }
         }

@@ -162,19 +162,20 @@ final class BucketHealer {
         for (int id : bucket.partitionIds()) {
             int failures = bucket.failuresOf(id);
             String damage = bucket.store().damageOf(id);
-            if (damage == null
-                    || failures == handledFailureCounts.getOrDefault(id, 0)
-                    || isUnhealable(bucket, id)) {
+            if (damage == null || failures == handledFailureCounts.getOrDefault(id, 0)) {
                 continue;
             }
-            if (bucket.hasUnknownEnd(id)) {
-                tasks.confirm(open, List.of(id), damage);
-            }
+            // Even if the partition cannot return, an intact sealed segment lets a repair succeed.
             int named = SegmentId.numberInText(damage);
-            if (named >= 0 && named <= open) {
+            if (named >= 0 && named < open) {
                 tasks.confirm(named, List.of(id), damage);
             }
-            var _ = scheduleReindexing(bucket, id, damage);
+            if (!isUnhealable(bucket, id)) {
+                if (named == open || bucket.hasUnknownEnd(id)) {
+                    tasks.confirm(open, List.of(id), damage);
+                }
+                var _ = scheduleReindexing(bucket, id, damage);
+            }
             handledFailureCounts.put(id, failures);
         }
     }
