@@ -1,6 +1,5 @@
 package io.sierra.cluster.remote;
 
-import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.read.CountRefusedException;
 import io.sierra.storage.read.ElsewhereException;
 import io.sierra.storage.read.LongRead;
@@ -43,8 +42,7 @@ final class ReadFallback {
                     LongRead.AbandonedException _,
                     InterruptedIOException _,
                     CountRefusedException _,
-                    PartitionLoadingException _,
-                    UnreachableException _ ->
+                    PartitionLoadingException _ ->
                     false;
             default -> true;
         };

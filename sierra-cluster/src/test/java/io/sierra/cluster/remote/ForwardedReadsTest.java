@@ -15,6 +15,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.read.ElsewhereException;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ScanRange;
@@ -170,6 +171,13 @@ final class ForwardedReadsTest {
         assertThat(scan(reader(), new ScanRange(0, 9, /* isBackwards= */ true), 9))
                 .containsExactly(4L, 3L, 2L, 1L, 0L);
         assertThat(reader().get(ids.get(2), _ -> true)).isTrue();
+    }
+
+    @Test
+    void fileThatColdStorageLacks_isReadFromAnotherReplica() throws IOException {
+        String result = ReadFallback.after(new UnreachableException("no such file"), _ -> "remote");
+
+        assertThat(result).isEqualTo("remote");
     }
 
     @Test
