@@ -745,7 +745,7 @@ final class EventErasureTest {
             runDueCompaction(store);
 
             assertThat(store.eraseStatus(PERSON).problem())
-                    .contains("copy of an event", "with an empty data directory");
+                    .contains("copy of an event", "sierradb cluster status");
         }
     }
 

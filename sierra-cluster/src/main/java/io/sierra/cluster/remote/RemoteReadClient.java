@@ -199,7 +199,12 @@ final class RemoteReadClient implements AutoCloseable {
         }
         int holders = known.holdersOf(partitionId).size();
         boolean isOver = System.nanoTime() - startNanos >= timeout.toNanos();
-        if (isOver && attempt + 1 >= holders) {
+        // A replica that times out moves to the end of the order, and so takes another one's turn.
+        long slow =
+                known.holdersOf(partitionId).stream()
+                        .filter(node -> isPenalized(node, System.nanoTime()))
+                        .count();
+        if (isOver && attempt + 1 >= holders + slow) {
             throw new PartitionUnreachableException(
                     partitionId,
                     "none of the nodes %s responded within %d ms: %s"

@@ -53,6 +53,7 @@ final class ForwardedReadsTest {
     private final List<RemotePartitions> nodes = new ArrayList<>();
     private final List<EventId> ids = new ArrayList<>();
     private volatile boolean isOffline;
+    private volatile boolean losesNextMessage;
 
     @BeforeEach
     void open() throws IOException {
@@ -83,7 +84,11 @@ final class ForwardedReadsTest {
                                         : store.failureOf(id),
                         store::eraseStatus,
                         (to, message) -> {
-                            nodes.get(to).onMessage(node, message);
+                            if (losesNextMessage) {
+                                losesNextMessage = false;
+                            } else {
+                                nodes.get(to).onMessage(node, message);
+                            }
                             return true;
                         },
                         Duration.ZERO));
@@ -178,6 +183,14 @@ final class ForwardedReadsTest {
         String result = ReadFallback.after(new UnreachableException("no such file"), _ -> "remote");
 
         assertThat(result).isEqualTo("remote");
+    }
+
+    @Test
+    void corruptFrame_isReadFromAReplicaThatTimesOutOnce() throws IOException {
+        corrupt(0, 2);
+        losesNextMessage = true;
+
+        assertThat(scan(reader(), ALL, 9)).hasSize(5);
     }
 
     @Test
