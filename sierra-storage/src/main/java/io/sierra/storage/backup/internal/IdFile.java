@@ -24,12 +24,19 @@ public enum IdFile {
      * Written by a repair that accepts a loss. A network backup that holds the lost events cannot
      * be continued, because later tombstones omit them and new events may reuse their versions.
      */
-    LOSS("loss-id");
+    LOSS("loss-id"),
+
+    /** Written before a clone adopts the store id of its donor, to distinguish the two stores. */
+    CLONE("clone-id");
 
     private final String fileName;
 
     IdFile(String fileName) {
         this.fileName = fileName;
+    }
+
+    String fileName() {
+        return fileName;
     }
 
     public void create(Device store) throws IOException {
