@@ -46,6 +46,9 @@ final class LeaderState implements ReplicaRole {
     /** Whether a request needs a new heartbeat round to verify the leadership (rule C5). */
     boolean isRoundWanted;
 
+    /** Whether joining members get only heartbeats, because the copy permit was released (N6). */
+    boolean isCopySuspended;
+
     /** Progress of all members except the leader, ordered by node index. */
     private List<MemberProgress> members = List.of();
 
@@ -54,6 +57,9 @@ final class LeaderState implements ReplicaRole {
     static final class MemberProgress {
         final Member member;
         final LostRunRelay relay = new LostRunRelay();
+
+        /** Whether replication to the member started at the first entry of the log. */
+        final boolean isPresumedEmpty;
 
         /** Index up to which the member's durable log equals the leader's. */
         long match;
@@ -110,9 +116,13 @@ final class LeaderState implements ReplicaRole {
 
         private record InFlightBatch(long lastIndex, long bytes) {}
 
+        boolean hasAnswered() {
+            return last >= 0;
+        }
+
         /** Returns true if this member may have the next entry that another member lacks (L2). */
         boolean mayBeAheadOf(MemberProgress other) {
-            return last < 0 || next > other.next || (last >= other.next && last > other.last);
+            return !hasAnswered() || next > other.next || (last >= other.next && last > other.last);
         }
 
         /** Records that the member is sent a message in the given heartbeat round. */
@@ -186,6 +196,7 @@ final class LeaderState implements ReplicaRole {
         MemberProgress(Member member, long next, Message.Round echoed) {
             this.member = member;
             this.next = next;
+            this.isPresumedEmpty = next == 1;
             this.echoed = echoed;
         }
     }

@@ -37,7 +37,11 @@ final class LogCopyPermit {
         return isHeld;
     }
 
-    /** Releases the permit, when no member is joining or the leadership has ended. */
+    boolean isHeld() {
+        return isHeld;
+    }
+
+    /** Releases the permit, when no joining member answers or the leadership has ended. */
     void end() {
         if (isHeld && isCounted) {
             limits.end();

@@ -122,11 +122,26 @@ final class LogReplicator {
                     || (isHeartbeat
                             && !progress.hasMessageInFlightSince(
                                     clock.now() - clock.extraRoundTripMillis()))
-                    || progress.sentCommitIndex < state.commitIndex()
+                    || needsCommitIndex(leading, progress)
                     || mayTakeEntries(leading, progress)) {
                 send(leading, progress);
             }
         }
+    }
+
+    private boolean needsCommitIndex(LeaderState leading, MemberProgress progress) {
+        return progress.sentCommitIndex < state.commitIndex() && !isSuspended(leading, progress);
+    }
+
+    private boolean isSuspended(LeaderState leading, MemberProgress progress) {
+        return leading.isCopySuspended && isJoining(leading, progress.member);
+    }
+
+    /** Returns true if a joining member has yet to report where its log ends (rule N6). */
+    private boolean isLogEndUnknown(LeaderState leading, MemberProgress progress) {
+        return !progress.hasAnswered()
+                && !progress.isPresumedEmpty
+                && isJoining(leading, progress.member);
     }
 
     private boolean mayAnyTakeEntries(LeaderState leading) {
@@ -140,7 +155,9 @@ final class LogReplicator {
 
     /** Returns true if the member can be sent entries now, and not only heartbeats. */
     private boolean mayTakeEntries(LeaderState leading, MemberProgress progress) {
-        return !awaitsOtherCopies(leading, progress)
+        return !isLogEndUnknown(leading, progress)
+                && !isSuspended(leading, progress)
+                && !awaitsOtherCopies(leading, progress)
                 && progress.next <= log.end().index()
                 && !progress.isWindowFull()
                 && clock.now() >= progress.throttledUntil
@@ -159,6 +176,9 @@ final class LogReplicator {
     }
 
     private void send(LeaderState leading, MemberProgress progress) {
+        if (isLogEndUnknown(leading, progress)) {
+            progress.rewindTo(log.end().index() + 1); // a shorter log rejects the heartbeat (A3)
+        }
         sendOnce(leading, progress);
         long next = 0;
         for (int more = 1; more < MESSAGES_AT_ONCE && next < progress.next; more++) {

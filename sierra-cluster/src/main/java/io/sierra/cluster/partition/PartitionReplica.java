@@ -739,6 +739,11 @@ public final class PartitionReplica {
             reject(from, append, previous.index() > last ? last : state.commitIndex());
             return;
         }
+        long sharedCommitIndex = Math.min(state.commitIndex(), append.watermark());
+        if (shouldSkipTo(sharedCommitIndex, append)) {
+            reject(from, append, sharedCommitIndex);
+            return;
+        }
         divergence.onLeaderMatched();
         long settled = state.settledIndex();
         List<ReplicaLog.Entry> entries = HistoryAdmission.admitted(append, self, log);
@@ -766,6 +771,19 @@ public final class PartitionReplica {
                                 term, append.round(), term, true, match, log.end().index()));
             }
         });
+    }
+
+    /**
+     * Returns true if the leader would otherwise resend committed entries that a cloned log already
+     * has (rule N6). Older leaders can make a member a voter while it is still cloning.
+     */
+    private boolean shouldSkipTo(long index, Message.Append append) {
+        long sent = DurableState.lastIndexOf(append.previous().index(), append.entries());
+        // A heartbeat at index 0 does not reveal the leader's position (A10).
+        return sent > 0
+                && sent < index
+                && (index - sent >= LeaderState.NEARLY_COMPLETE
+                        || !log.configuration().voters().contains(self));
     }
 
     /** Returns true if this heartbeat round was already acknowledged and needs no new ACK. */

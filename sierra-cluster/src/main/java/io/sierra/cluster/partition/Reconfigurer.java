@@ -55,20 +55,35 @@ final class Reconfigurer {
 
     /**
      * Sets the members to which the leader replicates: the voters, and the joining members if a
-     * copy permit is available.
+     * copy permit is available. Joining members that have never answered may be cloning, so they
+     * give up the permit, but still get heartbeats (rule N6).
      */
     void setMembers(LeaderState leading) {
         List<Member> members = new ArrayList<>(log.configuration().voters());
         List<Member> joining = target.stream().filter(member -> !members.contains(member)).toList();
         if (joining.isEmpty()) {
             copyPermit.end();
+            leading.isCopySuspended = false;
+        } else if (joining.stream().allMatch(member -> isFirstAnswerOverdue(leading, member))) {
+            copyPermit.end();
+            leading.isCopySuspended = true;
         } else if (copyPermit.take(clock.now(), isShort(), copiedBy(joining, leading))) {
+            leading.isCopySuspended = false;
+        }
+        if (copyPermit.isHeld() || leading.isCopySuspended) {
             members.addAll(joining);
         }
         members.remove(self);
         // The members of a new partition are known to have empty logs.
         leading.setMembers(
                 members, log.configuration().serveFrom() > 0 && isShort() ? 1 : leading.startIndex);
+    }
+
+    private boolean isFirstAnswerOverdue(LeaderState leading, Member member) {
+        MemberProgress progress = leading.of(member);
+        return progress != null
+                && !progress.hasAnswered()
+                && progress.isSilentSince(clock.now() - clock.times().election());
     }
 
     private boolean isShort() {
@@ -155,9 +170,14 @@ final class Reconfigurer {
         return target; // may exclude this replica, which leaves last
     }
 
-    /** Returns true if a member lacks only recent entries, none of them lost (rules M4, M8). */
+    /**
+     * Returns true if a member has answered, and lacks only recent entries, none of them lost
+     * (rules M4, M8, N6).
+     */
     private boolean canFinishCopy(MemberProgress progress) {
-        return progress.match >= log.lossBound() && log.oldSegmentOf(progress.match + 1) < 0;
+        return progress.hasAnswered()
+                && progress.match >= log.lossBound()
+                && log.oldSegmentOf(progress.match + 1) < 0;
     }
 
     /** Returns true if the voter has lost data or its node has a new incarnation (rule M5). */

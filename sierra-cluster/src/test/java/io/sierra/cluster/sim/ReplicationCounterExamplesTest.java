@@ -1,6 +1,7 @@
 package io.sierra.cluster.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.cluster.partition.Configuration;
 import io.sierra.cluster.partition.LogPoint;
@@ -358,6 +359,59 @@ final class ReplicationCounterExamplesTest {
         a.start(stage.now());
         stage.campaign(b, a);
         assertThat(stage.isLeading(b)).isFalse();
+    }
+
+    @Test // counterexample n1 in replication.md
+    void cloneIntoStoreThatHasAcknowledged_losesCommittedEntry() {
+        commitWithoutB();
+        c.install(b.crashImage(), stage.now());
+        assertThatThrownBy(() -> stage.campaign(b, c))
+                .hasMessageContaining("lacks confirmed entry");
+    }
+
+    @Test // counterexample n2 in replication.md
+    void cloneIntoStoreThatHasVoted_letsDeposedLeaderCommit() {
+        stage.elect(a, c);
+        stage.exchange(a, c);
+        stage.elect(b, c);
+        c.install(a.crashImage(), stage.now()); // the same entries, but an earlier promise
+        stage.append(a, 1);
+        stage.exchange(a, c);
+        assertThat(a.replica.watermark()).isEqualTo(a.log.indexOf(1));
+        assertThat(b.replica.term()).isGreaterThan(a.replica.term());
+        assertThat(stage.isLeading(b)).isTrue();
+        assertThat(b.log.indexOf(1)).isZero();
+    }
+
+    @Test // counterexample n3 in replication.md
+    void cloneWithIdentityOfDonor_losesCommittedEntry() {
+        SimulatedNode.CrashImage image = c.crashImage();
+        commitWithoutB();
+        stage.d.install(image, stage.now());
+        stage.d.member = c.member;
+        stage.crash(stage.d);
+        assertThatThrownBy(() -> stage.campaign(b, stage.d))
+                .hasMessageContaining("lacks confirmed entry");
+    }
+
+    @Test // counterexamples n1 and n3 in replication.md
+    void cloneIntoNewIncarnation_neitherVotesNorCampaigns() {
+        commitWithoutB();
+        c.loseDisk(99);
+        c.install(b.crashImage(), stage.now());
+        stage.campaign(b, c);
+        assertThat(stage.isLeading(b)).isFalse();
+        stage.campaign(c, b);
+        assertThat(stage.isLeading(c)).isFalse();
+    }
+
+    private void commitWithoutB() {
+        stage.elect(a, c);
+        stage.exchange(a, b);
+        stage.append(a, 1);
+        stage.exchange(a, c);
+        assertThat(a.replica.watermark()).isEqualTo(a.log.indexOf(1));
+        stage.dropAll();
     }
 
     @Test // counterexample x19 in replication.md

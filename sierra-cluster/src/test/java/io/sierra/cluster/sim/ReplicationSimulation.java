@@ -29,6 +29,9 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
     /** From this seed on, three out of four simulations also expire events. */
     static final long FIRST_SEED_WITH_EXPIRY = 10_000;
 
+    /** From this seed on, one in three simulations often replaces disks, and clones them. */
+    static final long FIRST_SEED_WITH_CLONES = 21_000;
+
     private static final int TICK_MILLIS = 20;
     private static final int CLIENT_MILLIS = 50;
     private static final int TROUBLES = 8;
@@ -47,23 +50,30 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
     private final Map<SimulatedNode, SimulatedNode.DiskCopy> copies = new LinkedHashMap<>();
     private final boolean hasFixedMembers;
     private final boolean hasExpiry;
+    private final boolean hasClones;
+    private final List<SimulatedNode.CrashImage> images = new ArrayList<>();
     private final int replicas;
     private final Topology lastTopology;
     private int lossPercent = 2;
     private @Nullable SimulatedNode mustNotLead;
     private long incarnations;
+    private int clones;
 
     ReplicationSimulation(long seed) {
-        this(new Random(seed), seed >= FIRST_SEED_WITH_EXPIRY && seed % 4 != 3);
+        this(
+                new Random(seed),
+                seed >= FIRST_SEED_WITH_EXPIRY && seed % 4 != 3,
+                seed >= FIRST_SEED_WITH_CLONES && seed % 3 == 0);
     }
 
-    private ReplicationSimulation(Random random, boolean hasExpiry) {
+    private ReplicationSimulation(Random random, boolean hasExpiry, boolean hasClones) {
         this(
                 random,
                 random.nextInt(4) == 0 ? 5 : 3,
-                random.nextInt(3) > 0,
+                random.nextInt(3) > 0 && !hasClones,
                 Topology.any(random),
-                hasExpiry);
+                hasExpiry,
+                hasClones);
     }
 
     /** Creates a run with fixed members, whose network ends in the given topology. */
@@ -73,7 +83,8 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
                 replicas,
                 /* hasFixedMembers= */ true,
                 topology,
-                /* hasExpiry= */ false);
+                /* hasExpiry= */ false,
+                /* hasClones= */ false);
     }
 
     private ReplicationSimulation(
@@ -81,12 +92,14 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
             int replicas,
             boolean hasFixedMembers,
             Topology lastTopology,
-            boolean hasExpiry) {
+            boolean hasExpiry,
+            boolean hasClones) {
         this.random = random;
         this.replicas = replicas;
         this.hasFixedMembers = hasFixedMembers;
         this.lastTopology = hasFixedMembers ? lastTopology : Topology.FULL;
         this.hasExpiry = hasExpiry;
+        this.hasClones = hasClones;
         clients = new SimulatedPartitionClients(random, hasExpiry);
         int count = hasFixedMembers ? replicas : replicas + random.nextInt(2);
         boolean grows = !hasFixedMembers && random.nextBoolean();
@@ -121,6 +134,10 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
     void run() {
         for (int trouble = 0; trouble < TROUBLES; trouble++) {
             runFor(200 + random.nextInt(1_500));
+            if (hasClones) {
+                takeSomeImage();
+                loseDisk(nodes.get(random.nextInt(nodes.size())));
+            }
             makeTrouble();
             if (hasExpiry) {
                 leaveBehind(nodes.get(random.nextInt(nodes.size())));
@@ -262,8 +279,32 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
                         .allMatch(other -> isWholeFor(other.log.configuration()));
         if (isEverybodyThere && nodes.stream().allMatch(SimulatedNode::isUp)) {
             node.loseDisk(++incarnations);
-            time.after(50 + random.nextInt(1_000), () -> restart(node));
+            if (hasClones && random.nextInt(5) > 0) {
+                startClone(node);
+            } else {
+                time.after(50 + random.nextInt(1_000), () -> restart(node));
+            }
         }
+    }
+
+    private void takeSomeImage() {
+        images.add(nodes.get(random.nextInt(nodes.size())).crashImage());
+    }
+
+    /** Keeps a new incarnation silent, and then gives it an image of any disk, of any age. */
+    private void startClone(SimulatedNode node) {
+        int start = node.start();
+        int durationMillis = 50 + random.nextInt(2_500);
+        time.after(random.nextInt(durationMillis), this::takeSomeImage);
+        time.after(
+                durationMillis,
+                () -> {
+                    if (node.start() == start) { // otherwise the node may have answered a leader
+                        int age = random.nextBoolean() ? 0 : random.nextInt(images.size());
+                        node.install(images.reversed().get(age), time.now());
+                        clones++;
+                    }
+                });
     }
 
     /** Returns true if all voters have their disks and the quorum can survive losing one. */
@@ -386,6 +427,10 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
         return history;
     }
 
+    int clones() {
+        return clones;
+    }
+
     String summary() {
         long diverged =
                 nodes.stream()
@@ -393,7 +438,7 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
                         .count();
         return ("%d replicas, %d leaderships, %d events confirmed, %d acknowledged, %d refused,"
                         + " %d logs with events that others have forgotten,"
-                        + " %d runs sent, %d cut, %d events stored again")
+                        + " %d runs sent, %d cut, %d events stored again, %d clones")
                 .formatted(
                         nodes.size(),
                         history.leaderships(),
@@ -403,6 +448,7 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
                         diverged,
                         history.runsSent(),
                         history.runsCut(),
-                        history.eventsStoredAgain());
+                        history.eventsStoredAgain(),
+                        clones);
     }
 }

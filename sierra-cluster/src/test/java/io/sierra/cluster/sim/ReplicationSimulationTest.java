@@ -43,7 +43,22 @@ final class ReplicationSimulationTest {
                 .isPositive();
     }
 
+    @Test
+    @ScaledTest
+    void seedsWithClones_loseNoCommittedEntries_andRevealNoErasedContent() {
+        int clones =
+                LongStream.range(0, TestScale.choose(20, 200))
+                        .mapToObj(i -> run(ReplicationSimulation.FIRST_SEED_WITH_CLONES + 3 * i))
+                        .mapToInt(ReplicationSimulation::clones)
+                        .sum();
+        assertThat(clones).isPositive();
+    }
+
     private static InvariantChecker historyOf(long seed) {
+        return run(seed).history();
+    }
+
+    private static ReplicationSimulation run(long seed) {
         ReplicationSimulation simulation = new ReplicationSimulation(seed);
         assertThatCode(
                         () -> {
@@ -52,7 +67,7 @@ final class ReplicationSimulationTest {
                         })
                 .as("-Dsierra.seed=%d", seed)
                 .doesNotThrowAnyException();
-        return simulation.history();
+        return simulation;
     }
 
     private static String failureOf(long seed) {

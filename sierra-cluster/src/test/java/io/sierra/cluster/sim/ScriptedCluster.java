@@ -84,7 +84,7 @@ final class ScriptedCluster implements SimulatedNode.Network {
                 mail.stream()
                         .filter(sent ->
                                 sent.from() == from
-                                        && sent.to().node() == to.index
+                                        && sent.to().node() == to.member.node()
                                         && which.test(sent.message()))
                         .toList();
         mail.removeAll(delivered);

@@ -25,6 +25,9 @@ final class SimulatedNode implements ReplicaActions {
     SimulatedLog log;
     @Nullable PartitionReplica replica;
 
+    /** Takes effect at the next start. */
+    CopyLimits copyLimits = CopyLimits.NONE;
+
     /** Replies that wait for a commit or a leadership check. */
     private final List<PendingReply> answers = new ArrayList<>();
 
@@ -54,6 +57,9 @@ final class SimulatedNode implements ReplicaActions {
     }
 
     record DiskCopy(List<SimulatedEntry> entries, long promise, long notedWatermark) {}
+
+    /** A donor's disk, and the commit index up to which the donor had applied tombstones. */
+    record CrashImage(DiskCopy disk, long highestWatermark) {}
 
     /** A reply that is due once {@code index} is committed and {@code round} is acknowledged. */
     private record PendingReply(
@@ -97,7 +103,7 @@ final class SimulatedNode implements ReplicaActions {
                         this,
                         Times.DEFAULT,
                         random,
-                        CopyLimits.NONE,
+                        copyLimits,
                         durablePromise,
                         watermark,
                         nowMillis);
@@ -144,6 +150,22 @@ final class SimulatedNode implements ReplicaActions {
     DiskCopy copyDisk() {
         List<SimulatedEntry> entries = log.afterCrash(/* survivingWrites= */ 0);
         return new DiskCopy(entries, durablePromise, Math.min(notedWatermark, entries.size()));
+    }
+
+    /** Returns what killing the process would leave, which includes unsynced writes. */
+    CrashImage crashImage() {
+        List<SimulatedEntry> entries = log.afterCrash(log.unsyncedWrites());
+        long promise = unsyncedPromises.isEmpty() ? durablePromise : unsyncedPromises.getLast();
+        return new CrashImage(
+                new DiskCopy(entries, promise, Math.min(notedWatermark, entries.size())),
+                highestWatermark);
+    }
+
+    /** Restarts with a donor's log and promise, but with this node's own identity. */
+    void install(CrashImage image, long nowMillis) {
+        setBack(image.disk);
+        highestWatermark = image.highestWatermark; // what the donor has hidden must stay hidden
+        start(nowMillis);
     }
 
     /** Rolls the disk back to an old copy. */
