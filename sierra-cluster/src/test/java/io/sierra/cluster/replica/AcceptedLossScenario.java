@@ -156,9 +156,12 @@ final class AcceptedLossScenario {
         if (!segment.hasFrames() || !isPlain(files, segment)) {
             return offsets;
         }
+        // Corruption of the last write looks like a torn write, so the log would lose its end.
+        boolean mustKeepEnd = end != Long.MAX_VALUE && !segment.hasSuccessor();
+        long offsetEnd = mustKeepEnd ? recordedDurableEnd(files, segment) : Long.MAX_VALUE;
         try (FrameWalk frames = files.walk(segment, _ -> {})) {
             FrameReader frame = frames.frame();
-            while (frames.nextValid()) {
+            while (frames.nextValid() && frame.fileOffset() < offsetEnd) {
                 // A corrupt header in the open segment could also cost other partitions their end.
                 boolean isStart = frame.kind() == FrameKind.TERM_START && segment.hasSuccessor();
                 boolean losesHeader =
@@ -179,6 +182,18 @@ final class AcceptedLossScenario {
         }
 
         return offsets;
+    }
+
+    /** Returns the offset up to which later frames prove that the segment was synced. */
+    private static long recordedDurableEnd(StoreFiles files, SegmentFile segment)
+            throws IOException {
+        long durableEnd = 0;
+        try (FrameWalk frames = files.walk(segment, _ -> {})) {
+            while (frames.nextValid()) {
+                durableEnd = Math.max(durableEnd, frames.frame().durableEnd());
+            }
+        }
+        return durableEnd;
     }
 
     /** Returns true if the frames are at their logical offsets in the file. */
