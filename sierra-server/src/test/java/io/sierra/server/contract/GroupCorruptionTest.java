@@ -3,6 +3,7 @@ package io.sierra.server.contract;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.ScrubOptions;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
@@ -12,6 +13,7 @@ import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -168,7 +170,7 @@ class GroupCorruptionTest {
 
     @Test
     @SystemTest
-    void corruptPartition_isReassignedToANodeWithAnIntactReplica() throws Exception {
+    void memberOnANodeWithACorruptReplica_receivesEveryStream() throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 3, 3)) {
             cluster.startAll();
             try (RespClient client = cluster.connect(1)) {
@@ -178,17 +180,24 @@ class GroupCorruptionTest {
             flipBit(cluster.data(1));
             cluster.startAll();
 
-            try (RespClient client = cluster.connect(2);
-                    TestGroupMember first = new TestGroupMember(cluster.connect(1), "first")) {
-                while (!isUnreadable(client)) {
-                    ackAndCollectStreams(first);
-                }
-                try (TestGroupMember second = new TestGroupMember(cluster.connect(0), "second")) {
-                    while (!ackAndCollectStreams(first, second).equals(partitions.keySet())) {}
+            try (RespClient client = cluster.connect(1);
+                    TestGroupMember member = new TestGroupMember(cluster.connect(1), "only")) {
+                RealCluster.awaitValue(
+                        "the received streams",
+                        () -> ackAndCollectStreams(member),
+                        partitions.keySet());
 
-                    assertThat(second.streams).contains("rotten");
-                    assertThat(isUnreadable(client)).isFalse();
-                }
+                assertThat(member.streams).contains("rotten");
+                assertThat(isUnreadable(client)).isFalse();
+
+                // Healing starts only now, and without a scrub pass, so a read found the
+                // corruption.
+                Duration never = Duration.ofDays(1);
+                cluster.node(1).startScrub(new ScrubOptions(never, 1 << 20, never, Duration.ZERO));
+                RealCluster.awaitValue(
+                        "whether the segment is healed",
+                        () -> client.call("INFO").contains("healed_segments:1"),
+                        /* expected= */ true);
             }
         }
     }
