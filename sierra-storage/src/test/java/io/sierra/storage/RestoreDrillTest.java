@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.archive.internal.RestoreDrillGuard;
+import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.bucket.internal.ArchiveOwnerFile;
+import io.sierra.storage.internal.CloneId;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,6 +53,41 @@ final class RestoreDrillTest {
             assertThat(RestoreDrillGuard.objection(copy, id, archive)).contains("is a copy of");
             assertThat(RestoreDrillGuard.objection(original, id, archive)).isEmpty();
             assertThat(RestoreDrillGuard.objection(copy, new UUID(3, 4), archive)).isEmpty();
+        }
+    }
+
+    @Test
+    void runningOwner_blocksOnlyCopiesOfItself(@TempDir Path home) throws IOException {
+        try (EventStore running = EventStore.open(home.resolve("owner"), DeletionFixture.OPTIONS);
+                Device owner = FileDevice.open(home.resolve("owner"));
+                Device other = FileDevice.open(home.resolve("other"));
+                Device archive = FileDevice.open(home.resolve("archive"))) {
+            UUID id = running.meta().storeId();
+            UUID ofReplacedDisk = new UUID(1, 2);
+            for (UUID stored : List.of(id, ofReplacedDisk)) {
+                archive.createDirectories(stored + "-0");
+                AtomicFile.write(
+                        archive,
+                        stored + "-0/" + ArchiveOwnerFile.NAME,
+                        TestEventFactory.utf8(owner.identityOf("buckets") + "\n"));
+            }
+            assertThat(RestoreDrillGuard.objection(other, ofReplacedDisk, archive)).isEmpty();
+
+            IdFile.CLONE.create(owner);
+            assertThat(RestoreDrillGuard.objection(other, id, archive)).as("the donor").isEmpty();
+            assertThat(RestoreDrillGuard.objection(other, MetaFile.storeIdOfEvents(id), archive))
+                    .as("restored from a network backup")
+                    .contains("is a copy of");
+
+            IdFile.CLONE.create(other);
+            assertThat(RestoreDrillGuard.objection(other, id, archive))
+                    .as("another clone")
+                    .isEmpty();
+
+            CloneId.ofStore(owner).writeToStore(other);
+            assertThat(RestoreDrillGuard.objection(other, id, archive))
+                    .as("restored from a file backup")
+                    .contains("is a copy of");
         }
     }
 }

@@ -131,6 +131,7 @@ public final class Backup {
             boolean checksHistory)
             throws IOException {
         Instant start = clock.instant();
+        target.claimFor(store.device());
         Optional<UUID> loss = IdFile.LOSS.of(store.device());
         List<BackupManifest> earlier = target.contents().readable();
         ReusableCopies reusable = new ReusableCopies(target, listener);

@@ -16,6 +16,7 @@ import io.sierra.storage.backup.internal.targets.LaggingErasureFile;
 import io.sierra.storage.backup.internal.targets.ObjectDevice;
 import io.sierra.storage.backup.internal.targets.ObjectLease;
 import io.sierra.storage.backup.internal.targets.Sha256;
+import io.sierra.storage.internal.CloneId;
 import io.sierra.storage.internal.HeapPlan;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
@@ -65,6 +66,7 @@ import org.jspecify.annotations.Nullable;
  * manifests/2026-11-21T17-13-01.042Z.erasures       see {@link LaggingErasureFile}
  * manifests/5d0c….loss                              the first backup after an accepted data loss
  * manifests/2026-11-21T….77d0….undone               see {@link UndoneErasures}
+ * manifests/clone-id                                see {@link CloneId}
  * manifests/erasures.unchecked                      see {@link UndoneErasures}
  * cold-segments                                     see {@link ColdCopyDevice}
  * LOCK                                              excludes other processes
@@ -235,6 +237,25 @@ public final class BackupTarget implements AutoCloseable {
         device.createDirectories(SEGMENTS);
         if (!isClaimed) {
             AtomicFile.write(device, STORE_ID, (storeId + "\n").getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    /** Throws if the target has the backups of a {@linkplain CloneId sibling} of a store. */
+    @Internal
+    public void requireNoSiblingOf(Device store) throws IOException {
+        if (!CloneId.matches(store, device) && !ids().isEmpty()) {
+            throw new IOException(
+                    "%s contains backups of another node, or of a disk that has been replaced: use a new target, or move these backups away"
+                            .formatted(device.describe("")));
+        }
+    }
+
+    /** Reserves the locked target for one of the data directories that have its store id. */
+    void claimFor(Device store) throws IOException {
+        if (!CloneId.matches(store, device)) {
+            requireNoSiblingOf(store);
+            var _ = prune(OptionalInt.empty()); // the files of a sibling's interrupted backup
+            CloneId.ofStore(store).writeToTarget(device);
         }
     }
 

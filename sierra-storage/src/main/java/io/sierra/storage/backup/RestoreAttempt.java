@@ -27,6 +27,7 @@ import io.sierra.storage.backup.internal.targets.DamagedTargetException;
 import io.sierra.storage.check.IncompletePartitionMarker;
 import io.sierra.storage.check.PendingRewind;
 import io.sierra.storage.erase.SegmentEraser;
+import io.sierra.storage.internal.CloneId;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -107,8 +108,10 @@ public final class RestoreAttempt {
                 backup.requireUsable();
             }
 
+            CloneId cloneId = CloneId.ofTarget(source.device());
             ColdStorageMover cold =
-                    new ColdStorageMover(device, store.storeId(), settings, early, listener);
+                    new ColdStorageMover(
+                            device, store.storeId(), cloneId, settings, early, listener);
             if (device.exists("buckets") && !settings.mayArchive() && device.totalBytes() > 0) {
                 // A rerun that lacks the settings must not delete the work of the earlier run.
                 new RestoreSpace(device, settings, cold, backup, Set.of(), device.totalBytes())
@@ -124,6 +127,7 @@ public final class RestoreAttempt {
                                 .formatted(kept.size()));
             }
             directory.begin(store.bucketCount());
+            cloneId.writeToStore(device);
             try (SegmentPipeline segments =
                     new SegmentPipeline(device, store, settings, workers, cold, listener)) {
                 segments.copy(backup, kept);

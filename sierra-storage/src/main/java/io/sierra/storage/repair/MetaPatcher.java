@@ -11,6 +11,7 @@ import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.internal.CloneId;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileDevice;
@@ -84,7 +85,9 @@ public final class MetaPatcher {
     /** Returns the correct contents of {@code meta.json} if they differ from the file. */
     private Optional<MetaFile> restored() throws IOException {
         List<BackupManifest> manifests = backups.contents().readable();
-        if (manifests.isEmpty() || device.list("buckets").isEmpty()) {
+        if (manifests.isEmpty()
+                || device.list("buckets").isEmpty()
+                || !CloneId.matches(device, backups.device())) {
             return Optional.empty();
         }
         Optional<MetaFile> found = MetaFile.readIfUndamaged(device);

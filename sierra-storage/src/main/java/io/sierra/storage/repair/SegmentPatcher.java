@@ -9,6 +9,7 @@ import io.sierra.storage.check.LogEnd;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.internal.CloneId;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.segment.Checkpoint.Position;
@@ -88,9 +89,11 @@ final class SegmentPatcher {
             contents.problems().forEach(problems);
             // The segments of another store, or of a network backup, have other offsets and
             // checksums.
+            boolean isSameClone = CloneId.matches(store.device(), backups.get().device());
             this.newestFirst =
                     contents.readable().reversed().stream()
-                            .filter(backup -> backup.storeId().equals(store.meta().storeId()))
+                            .filter(backup ->
+                                    isSameClone && backup.storeId().equals(store.meta().storeId()))
                             .toList();
             if (newestFirst.size() < contents.readable().size()) {
                 problems.accept(

@@ -10,6 +10,7 @@ import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.backup.internal.targets.TargetLocation;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.internal.CloneId;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.repair.MetaPatcher;
@@ -141,6 +142,7 @@ final class RepairCommand extends StoreCommand {
     private static boolean mayHoldMore(
             TargetLocation location, BackupTarget backups, StoreFiles store) throws IOException {
         return location.isContinuous()
+                || !CloneId.matches(store.device(), backups.device())
                 || backups.contents().readable().stream()
                         .anyMatch(backup -> !backup.storeId().equals(store.meta().storeId()));
     }

@@ -16,7 +16,9 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Keeps a drill's copy, or a mistaken takeover, from displacing the backups in a target. */
+/**
+ * Keeps a drill's copy, a clone, or a mistaken takeover, from displacing the backups in a target.
+ */
 final class TargetGuard {
     private final TargetLocation location;
     private final PrintWriter err;
@@ -30,9 +32,21 @@ final class TargetGuard {
 
     /** Throws if a data directory must not be backed up to the target. */
     void admit(StoreFiles store) throws IOException {
+        // The store is still empty, and its id is about to change.
+        if (store.device().exists("clone")) {
+            throw new CommandFailedException(
+                    "the node is still copying the files of another node: run the backup again"
+                            + " when the copy is complete (see 'sierradb cluster status')");
+        }
+        UUID storeId = store.meta().storeId();
         if (RestoreDrillGuard.isMarked(store.device())) {
-            UUID storeId = store.meta().storeId();
             admitDrill(storeId, IdFile.HISTORY.of(store.device()).orElse(storeId));
+        }
+        // Check before locking, because a target that is too full to lock is pruned.
+        try (BackupTarget target = location.view()) {
+            if (target.baseIds().isEmpty() && target.storeId().equals(Optional.of(storeId))) {
+                target.requireNoSiblingOf(store.device());
+            }
         }
     }
 

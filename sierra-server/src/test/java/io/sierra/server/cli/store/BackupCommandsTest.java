@@ -6,7 +6,9 @@ import io.sierra.cluster.membership.ClusterSize;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
+import io.sierra.storage.EventStore;
 import io.sierra.storage.backup.LastBackup;
+import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.IntegrationTest;
@@ -70,6 +72,49 @@ final class BackupCommandsTest {
             assertThat(run("backup", "events", "--dir", "data").err())
                     .contains("contains backups of store ");
         }
+    }
+
+    @Test
+    void backup_ofADiskReplacedByAClone_succeedsAfterFollowingTheAdvice() throws IOException {
+        Path data = home.resolve("data");
+        FilledStoreFixture donor = filled.copyTo(home.resolve("donor"));
+        try (EventStore store = filled.open()) {
+            filled.append(store);
+        }
+        String[] job = {"backup", "target", "--dir", "data", "--keep", "1"};
+        assertThat(run(job).exitCode()).isZero();
+        FilledStoreFixture.deleteTree(data);
+        FilledStoreFixture clone = donor.copyTo(data);
+        try (Device device = FileDevice.open(data)) {
+            IdFile.CLONE.create(device);
+        }
+
+        CommandLineResult rejected = run(job);
+        assertThat(rejected.exitCode()).isEqualTo(1);
+        assertThat(rejected.err()).contains("has been replaced", "move these backups away");
+        Files.move(home.resolve("target"), home.resolve("old"));
+        assertThat(run(job).exitCode()).isZero();
+        assertThat(run(job).exitCode()).isZero();
+        assertThat(run("restore", "old", "--dir", "restored").exitCode()).isZero();
+
+        Files.delete(clone.segment(0, 1));
+        CommandLineResult unrepaired = run("repair", "--dir", "data", "--from", "old");
+        assertThat(unrepaired.exitCode()).isEqualTo(1);
+        assertThat(unrepaired.out()).contains("repair cannot use the backups in old");
+        assertThat(run("repair", "--dir", "data", "--from", "donor").err())
+                .contains("is not a backup target");
+        assertThat(run("repair", "--dir", "data", "--from", "target", "--yes").exitCode()).isZero();
+    }
+
+    @Test
+    void backup_duringAClone_doesNotClaimTheTarget() throws IOException {
+        Files.createDirectory(home.resolve("data/clone"));
+
+        CommandLineResult rejected = run("backup", "target", "--dir", "data");
+
+        assertThat(rejected.exitCode()).isEqualTo(1);
+        assertThat(rejected.err()).contains("still copying", "run the backup again");
+        assertThat(home.resolve("target/store-id")).doesNotExist();
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.sierra.storage.archive.internal;
 
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.bucket.internal.ArchiveOwnerFile;
+import io.sierra.storage.internal.CloneId;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
@@ -34,6 +35,12 @@ public final class RestoreDrillGuard {
 
     /** Returns why the store must not write to cold storage, or an empty string. */
     public static String objection(Device store, UUID storeId, Device archive) throws IOException {
+        return objection(store, storeId, CloneId.ofStore(store), archive);
+    }
+
+    /** Like {@link #objection(Device, UUID, Device)}, for a store that has no files yet. */
+    public static String objection(Device store, UUID storeId, CloneId cloneId, Device archive)
+            throws IOException {
         if (isMarked(store)) {
             return "no segments move during a restore drill: to use this store in production, delete %s and restart the server"
                     .formatted(store.describe(MARKER));
@@ -41,7 +48,9 @@ public final class RestoreDrillGuard {
         for (String name : archive.list("")) {
             if (name.startsWith(storeId + "-")
                     || name.startsWith(MetaFile.storeIdOfEvents(storeId) + "-")) {
-                Optional<String> original = runningOwner(store, Path.of(archive.describe(name)));
+                Optional<String> original =
+                        runningOwner(store, Path.of(archive.describe(name)))
+                                .filter(owner -> isOriginal(store, owner, storeId, cloneId));
                 if (original.isPresent()) {
                     return "no segments move, because this store is a copy of %s, whose server uses the same cold storage: restart with another archive.directory, or after that server has stopped"
                             .formatted(original.get());
@@ -49,6 +58,20 @@ public final class RestoreDrillGuard {
             }
         }
         return "";
+    }
+
+    /** Returns false for a sibling, and for an unrelated store that has taken the owner's path. */
+    private static boolean isOriginal(
+            Device store, String ownerPath, UUID storeId, CloneId cloneId) {
+        try {
+            Device owner = store.outside(ownerPath);
+            UUID ownerId = MetaFile.readIfUndamaged(owner).map(MetaFile::storeId).orElse(storeId);
+            return ownerId.equals(storeId)
+                    ? CloneId.ofStore(owner).equals(cloneId)
+                    : ownerId.equals(MetaFile.storeIdOfEvents(storeId));
+        } catch (IOException _) {
+            return true; // the owner's files may be readable only by another user
+        }
     }
 
     private static Optional<String> runningOwner(Device store, Path directory) {

@@ -1,5 +1,6 @@
 package io.sierra.storage.backup.internal;
 
+import io.sierra.storage.internal.CloneId;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
@@ -27,16 +28,12 @@ public enum IdFile {
     LOSS("loss-id"),
 
     /** Written before a clone adopts the store id of its donor, to distinguish the two stores. */
-    CLONE("clone-id");
+    CLONE(CloneId.STORE_PATH);
 
     private final String fileName;
 
     IdFile(String fileName) {
         this.fileName = fileName;
-    }
-
-    String fileName() {
-        return fileName;
     }
 
     public void create(Device store) throws IOException {

@@ -10,6 +10,7 @@ import io.sierra.storage.bucket.BucketArchive;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.OfflineBucket;
 import io.sierra.storage.bucket.internal.ColdStorageRoot;
+import io.sierra.storage.internal.CloneId;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.segment.SegmentId;
@@ -40,6 +41,7 @@ public final class ColdStorageMover {
 
     private final Device device;
     private final UUID storeId;
+    private final CloneId cloneId;
     private final RestoreSettings settings;
     private final EarlyErasures erasures;
     private final NavigableMap<SegmentId, BucketArchive> candidates =
@@ -64,12 +66,14 @@ public final class ColdStorageMover {
     public ColdStorageMover(
             Device device,
             UUID storeId,
+            CloneId cloneId,
             RestoreSettings settings,
             EarlyErasures erasures,
             BackupListener listener) {
         this.listener = listener;
         this.device = device;
         this.storeId = storeId;
+        this.cloneId = cloneId;
         this.settings = settings;
         this.erasures = erasures;
     }
@@ -92,7 +96,7 @@ public final class ColdStorageMover {
                     + " cold storage";
         }
         try {
-            return RestoreDrillGuard.objection(device, storeId, open());
+            return RestoreDrillGuard.objection(device, storeId, cloneId, open());
         } catch (IOException e) {
             return describe(e);
         }

@@ -9,6 +9,7 @@ import io.sierra.storage.backup.internal.targets.Sha256;
 import io.sierra.storage.bucket.OfflineBucket;
 import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.internal.BulkWriteRule;
+import io.sierra.storage.internal.CloneId;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -35,6 +36,7 @@ public record RestoreDirectory(Device device) {
                     "unfinished-meta",
                     "meta.json.tmp",
                     "clock.txt",
+                    CloneId.STORE_PATH,
                     "cut-",
                     "drill",
                     "ends-early-",
