@@ -1,6 +1,8 @@
 package io.sierra.cluster;
 
 import io.sierra.cluster.internal.Availability;
+import io.sierra.cluster.internal.CloneOptions;
+import io.sierra.cluster.internal.CloneProgress;
 import io.sierra.cluster.internal.RecoveryOutcome;
 import io.sierra.cluster.internal.RecoveryRequest;
 import io.sierra.cluster.membership.Hello;
@@ -19,6 +21,7 @@ import io.sierra.cluster.transport.JGroupsTransport;
 import io.sierra.cluster.transport.PeerTransport;
 import io.sierra.cluster.writers.Writers;
 import io.sierra.cluster.writers.Writers.Surroundings;
+import io.sierra.cluster.writers.internal.clone.CloneService;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
@@ -89,6 +92,10 @@ public final class LocalNode implements Node {
     private final SegmentAges ages;
     private final Subscriptions subscriptions;
     private final Writers writers;
+
+    /** Null on a standalone node. */
+    private final @Nullable CloneService cloning;
+
     @Published private volatile @Nullable SegmentScrubber scrubber;
     @Published private volatile @Nullable Archiver archiver;
 
@@ -105,6 +112,7 @@ public final class LocalNode implements Node {
             InstantSource clock,
             DeadlineOptions deadlines,
             String zone,
+            CloneOptions clone,
             long recoveryMillis)
             throws IOException {
         this.options = options;
@@ -131,7 +139,18 @@ public final class LocalNode implements Node {
         store.onDamage(new CorruptionHandler());
         this.writers =
                 Writers.start(
-                        options, store, device, context, subscriptions::onBatch, deadlines, zone);
+                        options,
+                        store,
+                        device,
+                        context,
+                        subscriptions::onBatch,
+                        deadlines,
+                        zone,
+                        clone);
+        this.cloning = writers.cloning();
+        if (cloning != null) {
+            cloning.start();
+        }
         for (Bucket bucket : buckets) {
             bucket.onChange(() -> subscriptions.onLoaded(bucket.bucketId()));
         }
@@ -193,11 +212,24 @@ public final class LocalNode implements Node {
             DeadlineOptions deadlines,
             String zone)
             throws IOException {
+        return open(options, device, clock, deadlines, zone, CloneOptions.OFF);
+    }
+
+    /** Opens the store of a node that may clone another node; see {@link #onCloneComplete}. */
+    @Internal
+    public static LocalNode open(
+            NodeOptions options,
+            Device device,
+            InstantSource clock,
+            DeadlineOptions deadlines,
+            String zone,
+            CloneOptions clone)
+            throws IOException {
         long start = System.nanoTime();
         EventStore store = openStore(options, device, clock);
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
         try {
-            return new LocalNode(options, store, device, clock, deadlines, zone, millis);
+            return new LocalNode(options, store, device, clock, deadlines, zone, clone, millis);
         } catch (IOException | RuntimeException e) {
             store.close();
             throw e;
@@ -232,6 +264,20 @@ public final class LocalNode implements Node {
                 restart.run();
             }
         });
+    }
+
+    /** Sets the callback that runs when the node must be closed and reopened to install a clone. */
+    @Internal
+    public void onCloneComplete(Runnable restart) {
+        if (cloning != null) {
+            var _ = cloning.completion().thenRun(restart);
+        }
+    }
+
+    @Internal
+    @Override
+    public @Nullable CloneProgress cloneProgress() {
+        return cloning == null ? null : cloning.progress();
     }
 
     /** Sets the size of the cache of recently read streams. Call before the first read. */
@@ -797,7 +843,9 @@ public final class LocalNode implements Node {
             }
             subscriptions.close();
             Hello.Layout layout = nextLayout;
-            if (layout == null) {
+            if (cloning != null && cloning.completion().isDone()) {
+                cloning.completion().resultNow().closeAndInstall(store, device);
+            } else if (layout == null) {
                 store.close();
             } else {
                 store.closeWithLayout(layout.partitionCount(), layout.segmentSizeBytes());

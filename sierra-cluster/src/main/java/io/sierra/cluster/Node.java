@@ -1,6 +1,7 @@
 package io.sierra.cluster;
 
 import io.sierra.cluster.internal.Availability;
+import io.sierra.cluster.internal.CloneProgress;
 import io.sierra.cluster.internal.LegacyAppendAdapter;
 import io.sierra.cluster.internal.RecoveryOutcome;
 import io.sierra.cluster.internal.RecoveryRequest;
@@ -210,6 +211,12 @@ public interface Node extends AutoCloseable {
     @Internal
     default CopyMeter.Reading copyReading() {
         return CopyMeter.Reading.IDLE;
+    }
+
+    /** Returns null unless this node is copying another node's files. */
+    @Internal
+    default @Nullable CloneProgress cloneProgress() {
+        return null;
     }
 
     /** Returns the delay between a tombstone and the start of compaction on this node. */

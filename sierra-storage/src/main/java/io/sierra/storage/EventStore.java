@@ -1041,6 +1041,36 @@ public final class EventStore implements AutoCloseable {
         }
     }
 
+    /** See {@link Bucket#isBlank}. */
+    @Internal
+    public boolean isBlank() {
+        return buckets.stream().allMatch(Bucket::isBlank);
+    }
+
+    /** Changes the files of a store that is closed, but still locked. */
+    @Internal
+    public interface Replacement {
+        void apply() throws IOException;
+    }
+
+    /**
+     * Closes a blank store and replaces its files.
+     *
+     * @throws IOException also if the store is not blank; it is then closed but unchanged
+     */
+    @Internal
+    public void closeAndReplace(Replacement replacement) throws IOException {
+        writers.close();
+        try (device) {
+            closeFiles();
+            if (!isBlank()) {
+                throw new IOException(
+                        directory() + " has log entries or votes, so its files cannot be replaced");
+            }
+            replacement.apply();
+        }
+    }
+
     /** Completes accepted appends, syncs and closes the files. Later appends and reads fail. */
     @Override
     public void close() throws IOException {

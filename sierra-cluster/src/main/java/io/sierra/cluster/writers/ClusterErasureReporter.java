@@ -20,6 +20,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
@@ -38,6 +39,7 @@ public final class ClusterErasureReporter {
     private final IntFunction<CompletableFuture<Long>> latestEnd;
     private final IntFunction<@Nullable String> stall;
     private final IntSupplier commonProtocol;
+    private final BooleanSupplier isCloning;
 
     /** Last thread started by {@link #followLeftCopies}; only that method's caller uses it. */
     private @Nullable Thread fetchThread;
@@ -53,13 +55,15 @@ public final class ClusterErasureReporter {
             RemotePartitions remote,
             IntFunction<CompletableFuture<Long>> latestEnd,
             IntFunction<@Nullable String> stall,
-            IntSupplier commonProtocol) {
+            IntSupplier commonProtocol,
+            BooleanSupplier isCloning) {
         this.store = store;
         this.remote = remote;
         this.formerReplicas = new FormerReplicas(store, remote);
         this.latestEnd = latestEnd;
         this.stall = stall;
         this.commonProtocol = commonProtocol;
+        this.isCloning = isCloning;
         remote.answerErasuresBy(this::localStatus);
     }
 
@@ -121,6 +125,10 @@ public final class ClusterErasureReporter {
     /** Returns local erasure progress, once the voted partitions have reached {@code ends}. */
     private EraseStatus localStatus(Map<Integer, Long> ends, @Nullable StreamId streamId)
             throws IOException {
+        if (isCloning.getAsBoolean()) {
+            throw new IOException(
+                    "that node is cloning files, which it compacts after the clone is complete");
+        }
         for (Map.Entry<Integer, Long> end : ends.entrySet()) {
             int id = end.getKey();
             if (store.reader().watermark(id) < end.getValue() || remote.known().isInConflict(id)) {

@@ -8,6 +8,7 @@ import io.sierra.cluster.MessageKinds;
 import io.sierra.cluster.NodeErasures;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.cluster.internal.Availability;
+import io.sierra.cluster.internal.CloneOptions;
 import io.sierra.cluster.internal.RecoveryOutcome;
 import io.sierra.cluster.internal.RecoveryRequest;
 import io.sierra.cluster.membership.Capability;
@@ -34,6 +35,10 @@ import io.sierra.cluster.routing.AppendGate;
 import io.sierra.cluster.routing.AppendRouter;
 import io.sierra.cluster.subscription.Connectivity;
 import io.sierra.cluster.transport.PeerTransport;
+import io.sierra.cluster.writers.internal.clone.CloneContext;
+import io.sierra.cluster.writers.internal.clone.CloneMessages;
+import io.sierra.cluster.writers.internal.clone.CloneService;
+import io.sierra.cluster.writers.internal.clone.MembershipView;
 import io.sierra.cluster.writers.internal.healing.HealingMessages;
 import io.sierra.cluster.writers.internal.healing.HealingService;
 import io.sierra.cluster.writers.internal.health.BrokenLinkDetector;
@@ -84,6 +89,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
@@ -127,6 +133,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     private final ClusterManager manager;
     private final PartitionRecovery recovery;
     private final HealingService healing;
+    private final CloneService cloning;
     private final DeadlineService deadlines;
     private final FailFastThreadGroup threads;
 
@@ -138,6 +145,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
             IntConsumer onBatch,
             DeadlineOptions deadlineOptions,
             String zone,
+            CloneOptions cloneOptions,
             NodeRuntime runtime)
             throws IOException {
         this.runtime = runtime;
@@ -156,6 +164,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         this.known = remote.known();
         known.useClock(runtime.nanoClock());
         this.onBatch = onBatch;
+        this.cloning = cloneService(device, context, cloneOptions);
         this.visibility =
                 new VisibilityWaiter(
                         partitioning,
@@ -203,7 +212,12 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                         readIndex::find);
         this.erasures =
                 new ClusterErasureReporter(
-                        store, remote, readIndex::find, this::stallOf, () -> nodes().protocol());
+                        store,
+                        remote,
+                        readIndex::find,
+                        this::stallOf,
+                        () -> nodes().protocol(),
+                        cloning::mayHoldFiles);
         this.barrier = new ReadBarrier(remote, visibility);
         this.heartbeats =
                 new HeartbeatMonitor(Terms.MAX_NODES, this::sendHeartbeat, replicas::onNodeGone);
@@ -278,12 +292,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                         transport::send);
         this.healing =
                 new HealingService(
-                        store,
-                        new HealingPeers(),
-                        transport::send,
-                        options.moveBytesPerSecond() == 0
-                                ? CopyLimits.RECOVERY_BYTES_PER_SECOND
-                                : options.moveBytesPerSecond());
+                        store, new HealingPeers(), transport::send, recoveryBytesPerSecond());
         context.table().onLeaderChanged(this::onLeaderChanged);
         this.deadlines =
                 new DeadlineService(
@@ -324,6 +333,28 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                         ? CopyLimits.withDefaultRates(BUCKETS_MOVED_AT_ONCE)
                         : new CopyLimits(BUCKETS_MOVED_AT_ONCE, options.moveBytesPerSecond()),
                 Times.DEFAULT);
+    }
+
+    private CloneService cloneService(
+            Device device, Surroundings context, CloneOptions cloneOptions) throws IOException {
+        return new CloneService(
+                new CloneContext(
+                        store,
+                        device,
+                        new MembershipView(
+                                options.nodeIndex(), device, this::nodes, context.table(), known),
+                        transport::send,
+                        cloneOptions,
+                        recoveryBytesPerSecond(),
+                        () -> TimeUnit.NANOSECONDS.toMillis(runtime.nanoTime()),
+                        runtime::randomLong),
+                /* isMember= */ context.identity().clusterId() != null);
+    }
+
+    private long recoveryBytesPerSecond() {
+        return options.moveBytesPerSecond() == 0
+                ? CopyLimits.RECOVERY_BYTES_PER_SECOND
+                : options.moveBytesPerSecond();
     }
 
     private OfflineReplicaPoller offlineReplicaPoller() {
@@ -557,7 +588,13 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
             case HealingMessages.REQUEST_KIND, HealingMessages.REPLY_KIND ->
                     healing.onMessage(node, message);
             case RecoveryMessage.KIND -> recovery.onMessage(node, message);
-            default -> replicas.onMessages(node, ByteBuffer.wrap(message));
+            case CloneMessages.REQUEST_KIND, CloneMessages.REPLY_KIND ->
+                    cloning.onMessage(node, message);
+            default -> {
+                if (!cloning.isPending()) { // rule N1
+                    replicas.onMessages(node, ByteBuffer.wrap(message));
+                }
+            }
         }
     }
 
@@ -600,6 +637,11 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     @Override
     public void startHealing(Duration recheck, Consumer<String> onCorruption) {
         healing.start(recheck, onCorruption);
+    }
+
+    @Override
+    public CloneService cloning() {
+        return cloning;
     }
 
     @Override
@@ -796,6 +838,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     /** Transfers leaderships first, so that other nodes need not wait for an election timeout. */
     @Override
     public void close() {
+        cloning.close();
         healing.close();
         replicas.agents().forEach(agent -> agent.close());
         threads.join();

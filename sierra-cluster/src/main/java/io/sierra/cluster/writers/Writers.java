@@ -8,6 +8,7 @@ import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeErasures;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.cluster.internal.Availability;
+import io.sierra.cluster.internal.CloneOptions;
 import io.sierra.cluster.internal.RecoveryOutcome;
 import io.sierra.cluster.internal.RecoveryRequest;
 import io.sierra.cluster.membership.Hello;
@@ -18,6 +19,7 @@ import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.subscription.Connectivity;
 import io.sierra.cluster.transport.PeerTransport;
+import io.sierra.cluster.writers.internal.clone.CloneService;
 import io.sierra.cluster.writers.internal.membership.NodeRuntime;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.StreamId;
@@ -64,10 +66,17 @@ public interface Writers extends AutoCloseable {
             IntConsumer onBatch)
             throws IOException {
         return start(
-                options, store, device, context, onBatch, DeadlineOptions.DEFAULT, /* zone= */ "");
+                options,
+                store,
+                device,
+                context,
+                onBatch,
+                DeadlineOptions.DEFAULT,
+                /* zone= */ "",
+                CloneOptions.OFF);
     }
 
-    /** Starts the writer threads with options for deadlines and a zone. */
+    /** Starts the writer threads with options for deadlines, a zone and cloning. */
     @Internal
     static Writers start(
             NodeOptions options,
@@ -76,7 +85,8 @@ public interface Writers extends AutoCloseable {
             @Nullable Surroundings context,
             IntConsumer onBatch,
             DeadlineOptions deadlines,
-            String zone)
+            String zone,
+            CloneOptions clone)
             throws IOException {
         return context == null
                 ? new StandaloneWritePath(options, store, device, onBatch, deadlines)
@@ -88,12 +98,19 @@ public interface Writers extends AutoCloseable {
                         onBatch,
                         deadlines,
                         zone,
+                        clone,
                         NodeRuntime.ofSystem());
     }
 
     /** Starts to heal corrupt segments from other replicas. Does nothing on a standalone node. */
     @Internal
     default void startHealing(Duration recheck, Consumer<String> onCorruption) {}
+
+    /** Returns the service, which the caller must start; null on a standalone node. */
+    @Internal
+    default @Nullable CloneService cloning() {
+        return null;
+    }
 
     /** See {@link Node#deadlines}. */
     @Internal

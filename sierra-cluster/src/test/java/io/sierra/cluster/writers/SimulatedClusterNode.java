@@ -4,6 +4,7 @@ import static io.sierra.cluster.writers.SimulatedSite.MILLI;
 
 import io.sierra.cluster.ClusterOptions;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.internal.CloneOptions;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.RemotePartitions;
@@ -95,6 +96,7 @@ final class SimulatedClusterNode {
                         _ -> {},
                         DeadlineOptions.DEFAULT.withEnabled(false).withClock(clock),
                         /* zone= */ "",
+                        CloneOptions.OFF,
                         new NodeRuntime(
                                 new VirtualThread(),
                                 this::keep,

@@ -4,6 +4,7 @@ import io.sierra.cluster.ClusterOptions;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.cluster.ScrubOptions;
+import io.sierra.cluster.internal.CloneOptions;
 import io.sierra.cluster.membership.Hello;
 import io.sierra.server.SierraServer;
 import io.sierra.server.access.AccessOptions;
@@ -182,6 +183,7 @@ final class NodeLauncher implements ServerLauncher {
         @Override
         public void onRestartNeeded(Runnable restart) {
             node.onOtherLayout(this::canAdopt, restart);
+            node.onCloneComplete(restart);
         }
 
         /** Returns true if the cluster's layout matches every explicitly configured setting. */
@@ -236,7 +238,8 @@ final class NodeLauncher implements ServerLauncher {
                     FileDevice.open(options.directory()),
                     InstantSource.system(),
                     DeadlineOptions.DEFAULT.withEnabled(config.firesDeadlines()),
-                    config.zone());
+                    config.zone(),
+                    new CloneOptions(config.clones(), count -> bucketCountProblem(config, count)));
         } catch (OutOfMemoryError e) {
             throw buffers.explain(e);
         } catch (IOException e) {
@@ -247,6 +250,21 @@ final class NodeLauncher implements ServerLauncher {
                             + FailurePrinter.reasonOf(e),
                     e);
         }
+    }
+
+    /** Returns why this node could not start with the bucket count of a clone's donor, or null. */
+    private static @Nullable String bucketCountProblem(ServerConfig config, int count) {
+        int own = config.settings().bucket().count();
+        if (count != own && config.isBucketCountChosen()) {
+            return "the node has %d buckets, but this node is configured with bucket.count = %d"
+                    .formatted(count, own);
+        }
+        return count <= own
+                        || new WriteBufferCheck(count, config.settings().segment().sizeBytes())
+                                .hasAmpleRoom()
+                ? null
+                : "the node has %d buckets, which need a larger SIERRA_HEAP on this node"
+                        .formatted(count);
     }
 
     private static void requireClusterPortsFree(Settings.Cluster cluster) {

@@ -27,6 +27,11 @@ record WriteBufferCheck(int buckets, long segmentSizeBytes) {
         }
     }
 
+    /** Returns true if the buffers leave three quarters of the direct memory to the connections. */
+    boolean hasAmpleRoom() {
+        return neededBytes() <= limitBytes() / 4;
+    }
+
     /** Explains a failed start whose buffers alone would have fitted. Rethrows other errors. */
     CommandFailedException explain(OutOfMemoryError error) {
         if (!String.valueOf(error.getMessage()).contains("direct buffer memory")) {

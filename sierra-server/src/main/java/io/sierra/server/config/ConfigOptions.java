@@ -86,6 +86,7 @@ final class ConfigOptions {
                     "cluster.append_timeout_ms",
                     integer(100, 10 * MINUTE_MILLIS, "milliseconds"),
                     "10000");
+    static final ConfigOption<Boolean> CLUSTER_CLONE = option("cluster.clone", bool(), "true");
     static final ConfigOption<Boolean> CLUSTER_INSECURE =
             option("cluster.insecure", bool(), "false");
     static final ConfigOption<Optional<Path>> CLUSTER_KEYS =
@@ -257,6 +258,7 @@ final class ConfigOptions {
     static final Set<ConfigOption<?>> CLUSTER_ONLY =
             Set.of(
                     CLUSTER_APPEND_TIMEOUT_MS,
+                    CLUSTER_CLONE,
                     CLUSTER_INSECURE,
                     CLUSTER_KEYS,
                     CLUSTER_MOVE_BYTES_PER_SECOND,

@@ -75,6 +75,8 @@ public final class SettingsLoader {
                 parsed.get(ConfigOptions.NODE_ZONE),
                 parsed.get(ConfigOptions.SEGMENT_CODEC),
                 parsed.get(ConfigOptions.CLUSTER_MOVE_BYTES_PER_SECOND).orElse(0L),
+                parsed.get(ConfigOptions.CLUSTER_CLONE),
+                parsed.get(ConfigOptions.BUCKET_COUNT).isPresent(),
                 EffectiveValueFormatter.of(parsed, settings));
     }
 

@@ -23,6 +23,8 @@ final class TestLauncher {
                                 /* zone= */ "",
                                 SegmentCodec.NONE,
                                 /* moveBytesPerSecond= */ 0,
+                                /* clones= */ false,
+                                /* isBucketCountChosen= */ true,
                                 SettingValues.NONE));
     }
 }

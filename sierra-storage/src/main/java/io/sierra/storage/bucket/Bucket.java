@@ -253,6 +253,24 @@ public final class Bucket implements AutoCloseable {
         return recovered != null && logs.values().stream().allMatch(log -> log.lastLogIndex() == 0);
     }
 
+    /**
+     * Returns true if the bucket has neither entries nor promises. The bucket thread must not be
+     * running.
+     */
+    @Internal
+    public boolean isBlank() {
+        return isEmpty()
+                && logs.values().stream()
+                        .allMatch(log -> log.promised() == 0 && log.damage() == null);
+    }
+
+    /** Returns true if the bucket is open, and may have lost entries whose loss was accepted. */
+    @Internal
+    public boolean mayHaveAcceptedLoss() {
+        return state instanceof Open(BucketStore store)
+                && partitionIds.stream().anyMatch(store.replicatedLogs()::mayHaveLoss);
+    }
+
     /** Returns the live counts of appends to this bucket that were rejected for back-pressure. */
     public BackPressureCounts backPressure() {
         return backPressure;

@@ -1,5 +1,6 @@
 package io.sierra.storage.index;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.index.IndexComparingDevice.DifferenceException;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -283,6 +284,15 @@ public final class IndexCheck {
     public List<Problem> verifyChecksums(Run run, LongConsumer bytesRead) throws IOException {
         SegmentRange range = new SegmentRange(run.firstSegment(), run.lastSegment());
         return verifyChecksums(range, IndexFileId.NO_PART, bytesRead);
+    }
+
+    /** Verifies the header and the block checksums of one index file. */
+    @Internal
+    public Optional<Problem> verifyFile(String path) throws IOException {
+        Optional<IndexFileId> id = IndexFileId.parse(bucketDirectory, path);
+        return id.isEmpty()
+                ? Optional.of(new Problem(path, 0, "is not an index file", false))
+                : headerProblem(id.get()).or(() -> blockProblem(id.get(), _ -> {}));
     }
 
     private List<Problem> verifyChecksums(SegmentRange range, int part, LongConsumer bytesRead)

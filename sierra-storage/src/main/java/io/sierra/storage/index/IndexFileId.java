@@ -1,9 +1,15 @@
 package io.sierra.storage.index;
 
+import io.sierra.storage.io.DevicePath;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.io.MappingCache.Lease;
+import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Identifies an index file and determines its path. The file's header repeats the identity, so that
@@ -17,8 +23,30 @@ record IndexFileId(
     /** Part number of a file that covers whole segments. */
     static final int NO_PART = -1;
 
+    private static final Pattern PART_NAME =
+            Pattern.compile(IndexPaths.PART_PREFIX + "(\\d{1,9})\\.");
+
     IndexFileId(String bucketDirectory, IndexKind kind, int firstSegment, int lastSegment) {
         this(bucketDirectory, kind, firstSegment, lastSegment, NO_PART);
+    }
+
+    /** Reverses {@link #path}; returns empty if the path is not that of an index file. */
+    static Optional<IndexFileId> parse(String bucketDirectory, String path) {
+        String directory = DevicePath.name(DevicePath.parent(path));
+        int segment = SegmentId.numberOf(directory);
+        Optional<SegmentRange> segments =
+                segment < 0
+                        ? IndexPaths.parseRunName(directory)
+                        : Optional.of(new SegmentRange(segment, segment));
+        Matcher partName = PART_NAME.matcher(DevicePath.name(path));
+        int part = partName.lookingAt() ? Integer.parseInt(partName.group(1)) : NO_PART;
+        return segments.flatMap(range ->
+                Arrays.stream(IndexKind.values())
+                        .map(kind ->
+                                new IndexFileId(
+                                        bucketDirectory, kind, range.first(), range.last(), part))
+                        .filter(id -> id.path().equals(path))
+                        .findFirst());
     }
 
     boolean isSingleSegment() {

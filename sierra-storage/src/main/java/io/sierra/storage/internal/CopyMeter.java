@@ -61,11 +61,11 @@ public final class CopyMeter {
     private final AtomicReference<State> state =
             new AtomicReference<>(new State(Progress.startingAt(0), Decision.WRITE, 0));
 
-    CopyMeter(InstantSource clock) {
+    public CopyMeter(InstantSource clock) {
         this.clock = clock;
     }
 
-    void onCopied(long entries, long bytes) {
+    public void onCopied(long entries, long bytes) {
         long now = clock.millis();
         state.updateAndGet(last -> {
             Progress before = last.progress.isIdle(now) ? Progress.startingAt(now) : last.progress;

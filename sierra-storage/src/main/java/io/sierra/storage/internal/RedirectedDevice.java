@@ -40,6 +40,11 @@ public class RedirectedDevice implements Device {
     }
 
     @Override
+    public long storedLengthOf(String path) throws IOException {
+        return device.storedLengthOf(physical.apply(path));
+    }
+
+    @Override
     public List<String> list(String directory) throws IOException {
         return device.list(physical.apply(directory));
     }

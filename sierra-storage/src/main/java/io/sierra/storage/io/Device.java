@@ -1,5 +1,6 @@
 package io.sierra.storage.io;
 
+import io.sierra.protocol.internal.Internal;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -116,6 +117,23 @@ public interface Device extends AutoCloseable {
      */
     default String identityOf(String directory) throws IOException {
         return describe(directory);
+    }
+
+    /**
+     * Returns a number that changes when a file is replaced or modified, but not at a restart. Does
+     * not follow a link.
+     */
+    @Internal
+    default long versionOf(String path) throws IOException {
+        throw new IOException(describe(path) + ": this device does not support file versions");
+    }
+
+    /** Returns the length of a file as stored, which means packed or compressed. Follows a link. */
+    @Internal
+    default long storedLengthOf(String path) throws IOException {
+        try (DeviceFile file = openForReading(path)) {
+            return file.stored().size();
+        }
     }
 
     /** Makes a directory's entries durable. The store's root directory is {@code ""}. */

@@ -1,9 +1,11 @@
 package io.sierra.storage.io;
 
+import io.sierra.protocol.internal.Internal;
 import java.util.List;
 
 /** Validates and splits {@link Device} paths, so that none escapes the store's directory. */
-final class DevicePath {
+@Internal
+public final class DevicePath {
     private static final char SEPARATOR = '/';
 
     private DevicePath() {}
@@ -29,13 +31,13 @@ final class DevicePath {
     }
 
     /** Returns the parent directory of a path; {@code ""} for a top-level entry. */
-    static String parent(String path) {
+    public static String parent(String path) {
         int end = path.lastIndexOf(SEPARATOR);
         return end < 0 ? "" : path.substring(0, end);
     }
 
     /** Returns the last component of a path. */
-    static String name(String path) {
+    public static String name(String path) {
         return path.substring(path.lastIndexOf(SEPARATOR) + 1);
     }
 

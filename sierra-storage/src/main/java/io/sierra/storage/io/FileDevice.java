@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.internal.FileOwnership;
 import java.io.File;
@@ -25,6 +26,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +37,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FileDevice implements Device {
     private static final long LARGE_FILE_BYTES = 16 << 20;
+
+    /**
+     * An odd multiplier with evenly spread bits, so that changes of two attributes do not cancel
+     * out.
+     */
+    private static final long VERSION_FACTOR = 0x9E3779B97F4A7C15L;
 
     /** False on Windows, which cannot sync a directory but writes its entries through. */
     static final boolean DIRECTORIES_CAN_BE_FORCED = File.separatorChar == '/';
@@ -285,12 +293,41 @@ public final class FileDevice implements Device {
     @Override
     public String identityOf(String path) throws IOException {
         Path found = resolveDirectory(path);
-        boolean hasInodes = found.getFileSystem().supportedFileAttributeViews().contains("unix");
         return "%s, inode %s, made at %s"
                 .formatted(
                         describe(path),
-                        hasInodes ? Files.getAttribute(found, "unix:ino") : "unknown",
+                        hasInodes(found) ? Files.getAttribute(found, "unix:ino") : "unknown",
                         Files.readAttributes(found, BasicFileAttributes.class).creationTime());
+    }
+
+    /** Combines the inode, the length and the modification time. */
+    @Internal
+    @Override
+    public long versionOf(String path) throws IOException {
+        Path file = resolve(path);
+        BasicFileAttributes attributes =
+                Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+        long inode =
+                hasInodes(file)
+                        ? (Long) Files.getAttribute(file, "unix:ino", LinkOption.NOFOLLOW_LINKS)
+                        : 0;
+        return (inode * VERSION_FACTOR + attributes.size()) * VERSION_FACTOR
+                + attributes.lastModifiedTime().to(TimeUnit.NANOSECONDS);
+    }
+
+    private static boolean hasInodes(Path path) {
+        return path.getFileSystem().supportedFileAttributeViews().contains("unix");
+    }
+
+    @Internal
+    @Override
+    public long storedLengthOf(String path) throws IOException {
+        try {
+            return Files.size(resolve(path));
+        } catch (FileSystemException e) {
+            SymlinkChecker.requireTarget(resolve(path));
+            throw e;
+        }
     }
 
     @Override

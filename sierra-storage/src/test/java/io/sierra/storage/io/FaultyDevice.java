@@ -107,6 +107,12 @@ public final class FaultyDevice implements Device {
     }
 
     @Override
+    public long versionOf(String path) throws IOException {
+        faults.before(Operation.EXISTS, path);
+        return device.versionOf(path);
+    }
+
+    @Override
     public String identityOf(String directory) throws IOException {
         return device.identityOf(directory);
     }

@@ -84,6 +84,13 @@ public final class MemoryDevice implements Device {
         return copy;
     }
 
+    /** A file keeps its version through a crash only if the file was synced. */
+    @Override
+    public synchronized long versionOf(String path) throws IOException {
+        Optional<String> target = linkTarget(path);
+        return target.isPresent() ? target.get().hashCode() : names.file(path).version();
+    }
+
     @Override
     public String identityOf(String directory) {
         return identity;

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
@@ -27,6 +28,7 @@ import java.util.function.Consumer;
  */
 final class MemoryFileImage {
     static final int SECTOR_BYTES = 512;
+    private static final AtomicLong NEXT_INODE = new AtomicLong(1);
     private static final long SMALLEST_BLOCK = 4 * 1024;
     private static final MemorySegment ZEROS = MemorySegment.ofArray(new byte[64 * 1024]);
 
@@ -49,6 +51,7 @@ final class MemoryFileImage {
     /** Number of units that were replaced by copy-on-write, and that the next sync frees. */
     private int superseded;
 
+    private final long inode = NEXT_INODE.getAndIncrement();
     private MemoryDiskSpace space;
     private long size;
     private long syncedSize;
@@ -63,6 +66,10 @@ final class MemoryFileImage {
 
     MemoryFileImage(MemoryDiskSpace space) {
         this.space = space;
+    }
+
+    synchronized long version() {
+        return (inode << Integer.SIZE) + size;
     }
 
     synchronized long size() {

@@ -16,6 +16,8 @@ import java.util.List;
  * @param zone {@code node.zone}; empty if not set
  * @param codec {@code segment.codec}
  * @param moveBytesPerSecond {@code cluster.move_bytes_per_second}; 0 for {@code auto}
+ * @param clones {@code cluster.clone}
+ * @param isBucketCountChosen whether {@code bucket.count} is set explicitly
  * @param values for {@code CONFIG GET}
  */
 public record ServerConfig(
@@ -27,6 +29,8 @@ public record ServerConfig(
         String zone,
         SegmentCodec codec,
         long moveBytesPerSecond,
+        boolean clones,
+        boolean isBucketCountChosen,
         SettingValues values) {
     public ServerConfig {
         warnings = List.copyOf(warnings);

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Partition;
 import io.sierra.cluster.Node;
+import io.sierra.cluster.internal.CloneProgress;
 import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.internal.CopyMeter;
 import java.time.Duration;
@@ -53,6 +54,10 @@ public record CopyStatus(
         if (lagAsVoter != null && reading.isActive()) {
             entries += lagAsVoter;
         }
+        CloneProgress clone = node.cloneProgress();
+        if (clone != null) {
+            return Optional.of(cloning(entries, clone));
+        }
         if (entries == 0) {
             return Optional.empty();
         }
@@ -67,6 +72,21 @@ public record CopyStatus(
                                     ? progressing("running", entries, reading, "")
                                     : idle(entries, lacksReplicas);
                 });
+    }
+
+    /** A clone counts bytes, so the remaining entries are an estimate. */
+    private static CopyStatus cloning(long allEntries, CloneProgress clone) {
+        double remainingShare =
+                clone.totalBytes() == 0 ? 1 : (double) clone.remainingBytes() / clone.totalBytes();
+        long entries = (long) Math.ceil(allEntries * remainingShare);
+        if (!clone.obstacle().isEmpty()) {
+            return stopped(NO_PROGRESS, entries, clone.obstacle());
+        }
+        long seconds =
+                clone.bytesPerSecond() > 0
+                        ? (long) Math.ceil(clone.remainingBytes() / clone.bytesPerSecond())
+                        : UNKNOWN;
+        return new CopyStatus("running", entries, Math.round(clone.bytesPerSecond()), seconds, "");
     }
 
     private static CopyStatus progressing(

@@ -54,7 +54,7 @@ final class HealingLog {
     HealingLog(HealableBucket bucket) throws IOException {
         device = bucket.device();
         clock = bucket.files().clock();
-        path = SegmentId.bucketDirectory(bucket.store().bucketId()) + "/healing.json";
+        path = pathIn(bucket);
         if (!device.exists(path)) {
             return;
         }
@@ -82,6 +82,19 @@ final class HealingLog {
             }
             write(new Contents(all, List.of()));
         }
+    }
+
+    private static String pathIn(HealableBucket bucket) {
+        return SegmentId.bucketDirectory(bucket.store().bucketId()) + "/healing.json";
+    }
+
+    /** Reads the file without repairing it. Any thread. */
+    static boolean hasUnfinishedSegments(HealableBucket bucket) throws IOException {
+        return bucket.device().exists(pathIn(bucket))
+                && !Json.MAPPER
+                        .readTree(AtomicFile.read(bucket.device(), pathIn(bucket)))
+                        .path("segments")
+                        .isEmpty();
     }
 
     /** Returns the affected partitions of each unfinished segment. */

@@ -40,6 +40,14 @@ public final class StoreHealer {
         this.buckets = buckets;
     }
 
+    /**
+     * Returns true if a bucket's files or indexes still need work, even if its partitions are
+     * online.
+     */
+    public static boolean hasUnfinishedSegments(HealableBucket bucket) throws IOException {
+        return HealingLog.hasUnfinishedSegments(bucket);
+    }
+
     /** Schedules a check of a segment for corruption. */
     public void suspect(int bucketId, int segmentNumber) {
         suspects.computeIfAbsent(bucketId, _ -> ConcurrentHashMap.newKeySet()).add(segmentNumber);

@@ -1,0 +1,251 @@
+package io.sierra.cluster.writers.internal.clone;
+
+import io.sierra.cluster.internal.CloneProgress;
+import io.sierra.storage.clone.internal.CloneDirectory;
+import io.sierra.storage.clone.internal.CloneInstaller;
+import io.sierra.storage.clone.internal.CloneSource;
+import io.sierra.storage.concurrent.Published;
+import java.io.IOException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Takes an empty node from its start to a complete clone, or to the decision to copy the logs from
+ * the leaders instead (rule N5). One thread calls {@link #step} and {@link #onReply}.
+ */
+final class CloneReceiver implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(CloneReceiver.class);
+
+    private static final long MIN_TIMEOUT_MILLIS = 30_000;
+    private static final long MAX_TIMEOUT_MILLIS = 600_000;
+
+    /** A shorter pause does not appear in the status. */
+    private static final long STALL_MILLIS = 10_000;
+
+    /** Reading the cluster's state visits every partition, which is too slow for each chunk. */
+    private static final long REVIEW_MILLIS = 20;
+
+    private static final long CLEANUP_RETRY_MILLIS = 10_000;
+
+    private enum Phase {
+        RUNNING,
+        DELETING,
+        COMPLETE,
+        ABANDONED
+    }
+
+    private final CloneContext context;
+    private final Calls calls;
+    private final DonorSearch search;
+    private final Consumer<CloneInstaller> onComplete;
+
+    /** The donor from before a restart, which is preferred; null once it is chosen or given up. */
+    private @Nullable CloneSource previous;
+
+    private long previousBytes;
+    private @Nullable StoreDownload download;
+    private boolean isAssigned;
+    private long searchStartMillis;
+    private long reviewMillis;
+
+    @Published private volatile Phase phase = Phase.RUNNING;
+    @Published private volatile @Nullable CloneProgress progress;
+    @Published private volatile boolean mayHoldFiles;
+
+    CloneReceiver(CloneContext context, Consumer<CloneInstaller> onComplete) throws IOException {
+        this.context = context;
+        this.onComplete = onComplete;
+        this.calls = new Calls(context);
+        this.search = new DonorSearch(context, calls);
+        this.previous = context.directory().source();
+        this.mayHoldFiles = !context.device().list(CloneDirectory.PATH).isEmpty();
+        for (int id = 0; previous != null && id < previous.bucketCount(); id++) {
+            previousBytes += context.directory().bucket(previous, id).lengthBytes();
+        }
+        this.reviewMillis = context.now();
+        this.searchStartMillis = reviewMillis;
+    }
+
+    /** Returns true while the store may still be replaced. Any thread. */
+    boolean isPending() {
+        return phase != Phase.ABANDONED;
+    }
+
+    boolean isFinished() {
+        return phase == Phase.COMPLETE || phase == Phase.ABANDONED;
+    }
+
+    /**
+     * Returns true from before the first listing until the received files are deleted. Any thread.
+     */
+    boolean mayHoldFiles() {
+        return mayHoldFiles && isPending();
+    }
+
+    /** Any thread. */
+    @Nullable CloneProgress progress() {
+        return isPending() ? progress : null;
+    }
+
+    void onReply(long number, CloneReply reply) {
+        calls.onReply(number, reply);
+    }
+
+    /** Does the work that is possible without waiting. {@code executor} verifies the files. */
+    void step(Executor executor) {
+        try {
+            if (phase == Phase.RUNNING && context.now() >= reviewMillis) {
+                reviewMillis = context.now() + REVIEW_MILLIS;
+                review();
+            }
+            if (phase == Phase.RUNNING && isAssigned) {
+                calls.resendOverdue();
+                if (download == null) {
+                    chooseDonor(executor);
+                }
+                if (download != null) {
+                    advance(download);
+                }
+            }
+        } catch (IOException e) {
+            fallBack(Level.WARN, String.valueOf(e.getMessage()));
+        } catch (RuntimeException e) {
+            LOG.error("the clone has failed", e);
+            fallBack(Level.WARN, e.toString());
+        }
+        if (phase == Phase.DELETING && context.now() >= reviewMillis) {
+            deleteFiles();
+        }
+    }
+
+    /**
+     * Checks that this node needs the whole store. No leader sends to a node without partitions.
+     */
+    private void review() {
+        ClusterView.Share share = context.cluster().share();
+        isAssigned = share == ClusterView.Share.ALL;
+        if (context.cluster().hasOwnLog()) {
+            fallBack(Level.DEBUG, "the store is no longer empty");
+        } else if (share == ClusterView.Share.SOME) {
+            fallBack(Level.INFO, "the cluster has more nodes than replicas");
+        } else if (share == ClusterView.Share.NONE && mayHoldFiles) {
+            fallBack(Level.INFO, "no partition is assigned to this node");
+        } else if (!isAssigned) {
+            searchStartMillis = context.now();
+        }
+    }
+
+    private void chooseDonor(Executor executor) throws IOException {
+        mayHoldFiles = true;
+        CloneSource preferred = previous;
+        CloneReply.Offer offer = search.poll(node -> preferred == null || node == preferred.node());
+        long waitedMillis = context.now() - searchStartMillis;
+        progress = new CloneProgress(0, 0, 0, waitedMillis < STALL_MILLIS ? "" : search.describe());
+        if (offer != null) {
+            beginDownload(offer, executor);
+        } else if (preferred != null) {
+            if (search.isExcluded(preferred.node()) || hasTimedOut(waitedMillis, previousBytes)) {
+                previous = null;
+                searchStartMillis = context.now();
+            }
+        } else if (search.isExhausted() || hasTimedOut(waitedMillis, /* presentBytes= */ 0)) {
+            fallBack(Level.INFO, search.describe());
+        }
+    }
+
+    private void beginDownload(CloneReply.Offer offer, Executor executor) throws IOException {
+        if (context.directory().hasLinkedBuckets()) {
+            throw new IOException("a bucket directory is a symbolic link");
+        }
+        previous = null;
+        context.directory().setSource(offer.source());
+        download = new StoreDownload(context, offer, calls, executor);
+        download.meter().requireSpace();
+        CloneProgress start = download.meter().progress("");
+        LOG.info(
+                "cloning the store of node {}: {} of {} MiB remain",
+                download.donor(),
+                start.remainingBytes() >> 20,
+                start.totalBytes() >> 20);
+    }
+
+    private void advance(StoreDownload running) throws IOException {
+        DownloadMeter meter = running.meter();
+        try {
+            CloneInstaller installer = running.advance();
+            progress =
+                    meter.progress(
+                            meter.idleMillis() < STALL_MILLIS
+                                    ? ""
+                                    : "the clone waits for node %d: %s"
+                                            .formatted(running.donor(), running.obstacle()));
+            if (installer != null) {
+                LOG.info(
+                        "the clone of node {} is complete after a transfer of {} MiB",
+                        running.donor(),
+                        meter.transferredBytes() >> 20);
+                phase = Phase.COMPLETE;
+                onComplete.accept(installer);
+            } else if (hasTimedOut(meter.idleMillis(), meter.presentBytes())) {
+                throw new DonorException(running.obstacle());
+            }
+        } catch (DonorException e) {
+            LOG.warn("cannot clone the store of node {}: {}", running.donor(), e.getMessage());
+            search.exclude(running.donor(), String.valueOf(e.getMessage()));
+            close();
+            searchStartMillis = context.now();
+        }
+    }
+
+    /**
+     * Waits for a donor as long as its files would take to copy again. For example, a node that has
+     * 15 GB waits two minutes at the default rate. Without a leader, no other copy could finish
+     * either.
+     */
+    private boolean hasTimedOut(long idleMillis, long presentBytes) {
+        long copyMillis = TimeUnit.SECONDS.toMillis(presentBytes / context.bytesPerSecond());
+        return idleMillis >= MAX_TIMEOUT_MILLIS
+                || (idleMillis >= Math.max(MIN_TIMEOUT_MILLIS, copyMillis)
+                        && context.cluster().hasLeader());
+    }
+
+    private void fallBack(Level level, String reason) {
+        LOG.atLevel(level)
+                .log(
+                        "this node copies the logs from the leaders instead of cloning files: {}",
+                        reason);
+        close();
+        phase = Phase.DELETING;
+        reviewMillis = context.now();
+    }
+
+    /** The node stays silent until the files are gone, because no erasure would ever reach them. */
+    private void deleteFiles() {
+        try {
+            context.directory().delete();
+            phase = Phase.ABANDONED;
+        } catch (IOException e) {
+            String problem =
+                    "cannot delete %s: %s"
+                            .formatted(context.device().describe(CloneDirectory.PATH), e);
+            LOG.error("{}; retrying", problem);
+            progress = new CloneProgress(0, 0, 0, problem);
+            reviewMillis = context.now() + CLEANUP_RETRY_MILLIS;
+        }
+    }
+
+    /** Ends the current download, and keeps its files. */
+    @Override
+    public void close() {
+        try (StoreDownload _ = download) {
+            download = null;
+        } catch (IOException e) {
+            LOG.debug("cannot close an unfinished file of the clone", e);
+        }
+    }
+}

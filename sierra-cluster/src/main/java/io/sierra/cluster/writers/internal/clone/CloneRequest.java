@@ -1,0 +1,28 @@
+package io.sierra.cluster.writers.internal.clone;
+
+import java.util.List;
+
+/**
+ * A message from the receiver of a clone. Requests refer to positions in a listing, never to paths.
+ */
+sealed interface CloneRequest {
+    int CHUNK_BYTES = 256 << 10;
+
+    /** Asks whether the node can be a donor. */
+    record Describe() implements CloneRequest {}
+
+    /** Asks for a new image of a bucket, which replaces the receiver's previous image. */
+    record ListBucket(int bucketId) implements CloneRequest {}
+
+    /** Asks the donor to keep files readable, as far as its limits allow. */
+    record Pin(long imageId, List<Integer> positions) implements CloneRequest {}
+
+    /** Asks for {@link #CHUNK_BYTES} of a file, or for its remainder if that is shorter. */
+    record Read(long imageId, int position, long fileOffset) implements CloneRequest {}
+
+    /** Asks the donor to check and heal a segment. */
+    record ReportCorruption(int bucketId, int segmentNumber) implements CloneRequest {}
+
+    /** Releases the pinned files before their timeout. */
+    record Release(long imageId) implements CloneRequest {}
+}

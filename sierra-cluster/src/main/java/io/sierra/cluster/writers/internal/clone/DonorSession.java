@@ -1,0 +1,232 @@
+package io.sierra.cluster.writers.internal.clone;
+
+import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.writers.internal.clone.CloneReply.Cause;
+import io.sierra.cluster.writers.internal.clone.CloneReply.Rejection;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.clone.internal.BucketImage;
+import io.sierra.storage.clone.internal.BucketLister;
+import io.sierra.storage.clone.internal.CloneInstaller;
+import io.sierra.storage.clone.internal.CloneSource;
+import io.sierra.storage.clone.internal.ImageFile;
+import io.sierra.storage.internal.HealingStatus;
+import io.sierra.storage.io.UnreachableException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Answers the requests of one receiver, and holds that receiver's current image. */
+final class DonorSession implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(DonorSession.class);
+
+    /**
+     * Bounds the memory and the message for one listing: about 6 TB with the default segment size.
+     */
+    private static final int MAX_FILES = 50_000;
+
+    private static final Rejection UNKNOWN_IMAGE =
+            new Rejection(Cause.UNAVAILABLE, "the listing has expired");
+
+    private final CloneContext context;
+    private final EventStore store;
+    private final int receiver;
+    private final Map<Integer, BucketLister> listers = new HashMap<>();
+    private final ByteBuffer buffer = ByteBuffer.allocate(CloneRequest.CHUNK_BYTES);
+    private @Nullable BucketImage image;
+    private boolean hasLogged;
+
+    /**
+     * The last reply that took a listing, because a repeated request must not replace the image.
+     */
+    private @Nullable Answer lastListing;
+
+    private record Answer(long number, CloneReply reply) {}
+
+    DonorSession(CloneContext context, int receiver) {
+        this.context = context;
+        this.store = context.store();
+        this.receiver = receiver;
+    }
+
+    /** Returns the reply, which is valid until the next call. */
+    CloneReply answer(long number, CloneRequest request) {
+        if (lastListing != null && lastListing.number == number) {
+            return lastListing.reply;
+        }
+        try {
+            return switch (request) {
+                case CloneRequest.Describe _ -> remember(number, describe());
+                case CloneRequest.ListBucket list -> remember(number, list(list.bucketId()));
+                case CloneRequest.Pin pin -> pin(pin);
+                case CloneRequest.Read read -> read(read);
+                case CloneRequest.ReportCorruption report -> suspect(report);
+                case CloneRequest.Release release -> release(release);
+            };
+        } catch (IOException e) {
+            return new Rejection(Cause.UNAVAILABLE, String.valueOf(e.getMessage()));
+        } catch (RuntimeException e) {
+            LOG.warn("cannot answer the request {} of node {}", request, receiver, e);
+            return new Rejection(Cause.UNSUITABLE, e.toString());
+        }
+    }
+
+    private CloneReply remember(long number, CloneReply reply) {
+        lastListing = new Answer(number, reply);
+        return reply;
+    }
+
+    private CloneReply describe() throws IOException {
+        Rejection rejection = disqualification();
+        if (rejection != null) {
+            return rejection;
+        }
+        if (store.buckets().stream()
+                .allMatch(bucket ->
+                        bucket.state() instanceof Bucket.Open(BucketStore open)
+                                && open.segments() == 1)) {
+            return new Rejection(Cause.TOO_SMALL, "the store has no sealed segment");
+        }
+        List<Long> bucketBytes = new ArrayList<>();
+        for (Bucket bucket : store.buckets()) {
+            try (BucketImage listed = newImage(bucket.bucketId())) {
+                if (listed.files().size() > MAX_FILES) {
+                    return new Rejection(
+                            Cause.UNSUITABLE,
+                            "a bucket has more than %d files".formatted(MAX_FILES));
+                }
+                bucketBytes.add(ImageFile.totalBytes(listed.files()));
+            }
+        }
+        return new CloneReply.Offer(source(), bucketBytes);
+    }
+
+    /** Returns why this node cannot be a donor now, or null. */
+    private @Nullable Rejection disqualification() throws IOException {
+        if (context.directory().exists() && !context.cluster().hasOwnLog()) {
+            // A founder is empty too, but only for a moment.
+            boolean isReceiver = context.cluster().standing() == ClusterView.Standing.INCOMPLETE;
+            return new Rejection(
+                    isReceiver ? Cause.UNSUITABLE : Cause.UNAVAILABLE, "the node is empty");
+        }
+        if (store.buckets().stream().anyMatch(Bucket::mayHaveAcceptedLoss)) {
+            return acceptedLoss();
+        }
+        for (HealingStatus.Problem problem : store.healingStatus().problems()) {
+            if (problem.remedy() != HealingStatus.Remedy.HEALING
+                    && problem.remedy() != HealingStatus.Remedy.WAITING) {
+                return new Rejection(Cause.UNSUITABLE, "the store is corrupt: " + problem.detail());
+            }
+        }
+        String reason = "the node is not a voter of every partition";
+        return switch (context.cluster().standing()) {
+            case VOTER -> null;
+            case UNCONFIRMED -> new Rejection(Cause.UNAVAILABLE, reason);
+            case INCOMPLETE -> new Rejection(Cause.UNSUITABLE, reason);
+        };
+    }
+
+    /**
+     * A copy of the logs can fetch the lost entries from another replica (rule L2), but a clone
+     * cannot.
+     */
+    private static Rejection acceptedLoss() {
+        return new Rejection(Cause.UNSUITABLE, "the store has an accepted loss");
+    }
+
+    private CloneReply list(int bucketId) throws IOException {
+        close();
+        BucketImage listed = newImage(bucketId);
+        image = listed;
+        Rejection rejection = disqualification(); // after the listing, to cover all of its contents
+        if (rejection != null) {
+            close();
+            return rejection;
+        }
+        if (!hasLogged) {
+            hasLogged = true;
+            LOG.info("node {} is cloning the store of this node", receiver);
+        }
+        return new CloneReply.Listing(
+                source(),
+                listed.id(),
+                listed.files(),
+                store.features(),
+                CloneInstaller.clockStateOf(context.device()));
+    }
+
+    private BucketImage newImage(int bucketId) throws IOException {
+        return listers.computeIfAbsent(
+                        bucketId, id -> new BucketLister(store, context.device(), id))
+                .list(context.random().getAsLong());
+    }
+
+    private CloneSource source() throws IOException {
+        Member self = context.cluster().self();
+        return new CloneSource(
+                self.node(), self.incarnation(), store.meta().storeId(), store.buckets().size());
+    }
+
+    private CloneReply pin(CloneRequest.Pin request) throws IOException {
+        if (image == null || image.id() != request.imageId()) {
+            return UNKNOWN_IMAGE;
+        }
+        image.pin(request.positions());
+        return new CloneReply.Done();
+    }
+
+    private CloneReply read(CloneRequest.Read request) throws UnreachableException {
+        if (image == null || image.id() != request.imageId()) {
+            return UNKNOWN_IMAGE;
+        }
+        ImageFile file = image.files().get(request.position());
+        buffer.clear()
+                .limit(Math.clamp(file.lengthBytes() - request.fileOffset(), 0, buffer.capacity()));
+        try {
+            if (!image.read(request.position(), request.fileOffset(), buffer)) {
+                return new Rejection(Cause.REPLACED, file.name() + " was replaced");
+            }
+            boolean beginsSegment = file.isSegment() && request.fileOffset() == 0;
+            if (beginsSegment && image.hasAcceptedLoss(file)) {
+                return acceptedLoss();
+            }
+            return new CloneReply.Chunk(beginsSegment ? image.dataEndOf(file) : 0, buffer.flip());
+        } catch (UnreachableException e) {
+            throw e; // an outage of cold storage is not corruption
+        } catch (IOException e) {
+            return new Rejection(Cause.UNREADABLE, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private CloneReply suspect(CloneRequest.ReportCorruption report) {
+        store.healer()
+                .suspect(
+                        Objects.checkIndex(report.bucketId(), store.buckets().size()),
+                        report.segmentNumber());
+        return new CloneReply.Done();
+    }
+
+    private CloneReply release(CloneRequest.Release request) {
+        if (image != null && image.id() == request.imageId()) {
+            close();
+        }
+        return new CloneReply.Done();
+    }
+
+    /** Releases the current image. */
+    @Override
+    public void close() {
+        if (image != null) {
+            image.close();
+            image = null;
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package io.sierra.cluster.writers.internal.clone;
+
+import io.sierra.storage.clone.internal.ImageFile;
+import io.sierra.storage.io.DeviceFile;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Writes one of the donor's files to disk, with a window of requests in flight. */
+final class FileDownload implements AutoCloseable {
+    static final int WINDOW_CHUNKS = 16;
+
+    /** Bounds the dirty pages, whose flush would delay the syncs of other users of the disk. */
+    private static final long SYNC_BYTES = 2 << 20;
+
+    private final ImageFile file;
+    private final DeviceFile target;
+    private final LongFunction<Calls.Call> read;
+    private final LongConsumer onWritten;
+    private final Deque<Calls.Call> window = new ArrayDeque<>();
+    private long requestedBytes;
+    private long writtenBytes;
+    private long dataEnd;
+    private CloneReply.@Nullable Rejection rejection;
+
+    /** Takes ownership of {@code target}. {@code read} requests the chunk at an offset. */
+    FileDownload(
+            ImageFile file,
+            DeviceFile target,
+            LongFunction<Calls.Call> read,
+            LongConsumer onWritten) {
+        this.file = file;
+        this.target = target;
+        this.read = read;
+        this.onWritten = onWritten;
+    }
+
+    /** Returns true once the file is durable, or the donor has sent a {@link #rejection}. */
+    boolean advance() throws IOException, DonorException {
+        while (writtenBytes < file.lengthBytes()) {
+            while (window.size() < WINDOW_CHUNKS && requestedBytes < file.lengthBytes()) {
+                window.add(read.apply(requestedBytes));
+                requestedBytes += CloneRequest.CHUNK_BYTES;
+            }
+            CloneReply reply = window.getFirst().reply();
+            if (reply == null) {
+                return false;
+            }
+            if (reply instanceof CloneReply.Rejection rejected) {
+                rejection = rejected;
+                return true;
+            }
+            window.removeFirst();
+            write((CloneReply.Chunk) reply);
+        }
+        target.sync();
+        return true;
+    }
+
+    private void write(CloneReply.Chunk chunk) throws IOException, DonorException {
+        long expected = Math.min(CloneRequest.CHUNK_BYTES, file.lengthBytes() - writtenBytes);
+        if (chunk.bytes().remaining() != expected) {
+            throw new DonorException(
+                    "expected %d bytes of %s, but got %d"
+                            .formatted(expected, file.name(), chunk.bytes().remaining()));
+        }
+        if (writtenBytes == 0) {
+            dataEnd = chunk.dataEnd();
+        }
+        target.write(chunk.bytes(), writtenBytes);
+        writtenBytes += expected;
+        if (writtenBytes % SYNC_BYTES == 0) {
+            target.sync();
+        }
+        onWritten.accept(expected);
+    }
+
+    ImageFile file() {
+        return file;
+    }
+
+    /** Returns the end of a segment's frames. */
+    long dataEnd() {
+        return dataEnd;
+    }
+
+    CloneReply.@Nullable Rejection rejection() {
+        return rejection;
+    }
+
+    @Override
+    public void close() throws IOException {
+        window.forEach(Calls.Call::cancel);
+        target.close();
+    }
+}

@@ -1,0 +1,79 @@
+package io.sierra.cluster.writers.internal.clone;
+
+import io.sierra.cluster.membership.Identity;
+import io.sierra.cluster.membership.Placement;
+import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.remote.KnownPartitions;
+import io.sierra.cluster.replica.PartitionTable;
+import io.sierra.cluster.writers.internal.membership.MembershipSnapshot;
+import io.sierra.storage.io.Device;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/** The {@link ClusterView} of a running node. */
+public record MembershipView(
+        int ownNode,
+        Device device,
+        Supplier<MembershipSnapshot> nodes,
+        PartitionTable table,
+        KnownPartitions known)
+        implements ClusterView {
+    @Override
+    public Member self() throws IOException {
+        return new Member(ownNode, Identity.read(device).incarnation());
+    }
+
+    @Override
+    public Share share() {
+        MembershipSnapshot snapshot = nodes.get();
+        Placement placement = snapshot.placement();
+        if (snapshot.clusterId() == null || snapshot.fence() != null || placement == null) {
+            return Share.UNKNOWN;
+        }
+        long assigned =
+                partitions().filter(id -> placement.replicasOf(id).contains(ownNode)).count();
+        if (assigned == 0) {
+            return Share.NONE;
+        }
+        return assigned == known.partitionCount() ? Share.ALL : Share.SOME;
+    }
+
+    @Override
+    public Standing standing() {
+        if (partitions().allMatch(known::isHere)) {
+            return Standing.VOTER;
+        }
+        boolean lacksReplica =
+                partitions()
+                        .anyMatch(id ->
+                                known.isInConflict(id)
+                                        || (!known.isHere(id) && known.isReported(id)));
+        return lacksReplica ? Standing.INCOMPLETE : Standing.UNCONFIRMED;
+    }
+
+    @Override
+    public List<Peer> peers() {
+        return nodes.get().members().stream()
+                .filter(member -> member.index() != ownNode)
+                .map(member -> new Peer(member.index(), member.takesPart(), member.protocol()))
+                .toList();
+    }
+
+    @Override
+    public boolean hasLeader() {
+        return partitions().anyMatch(id -> known.heardLeaderOf(id) != PartitionTable.NOBODY);
+    }
+
+    @Override
+    public boolean hasOwnLog() {
+        return partitions()
+                .mapToObj(table::viewOf)
+                .anyMatch(view -> view.lastIndex() > 0 || view.term() > 0);
+    }
+
+    private IntStream partitions() {
+        return IntStream.range(0, known.partitionCount());
+    }
+}

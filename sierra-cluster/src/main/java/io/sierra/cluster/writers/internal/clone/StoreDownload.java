@@ -1,0 +1,178 @@
+package io.sierra.cluster.writers.internal.clone;
+
+import io.sierra.storage.clone.internal.CloneInstaller;
+import io.sierra.storage.clone.internal.CloneSource;
+import io.sierra.storage.clone.internal.ReceivedBucket;
+import java.io.IOException;
+import java.util.TreeSet;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/** Downloads the buckets of one donor in turn, and repeats each until it equals one listing. */
+final class StoreDownload implements AutoCloseable {
+    private static final long RETRY_MILLIS = 200;
+
+    /**
+     * Gives the donor time to confirm the corruption, after which it stops listing until it has
+     * healed.
+     */
+    private static final long RETRY_AFTER_CORRUPTION_MILLIS = 5_000;
+
+    /** A donor is given up after a bucket has taken this many times its size. */
+    private static final int MAX_TRANSFER_FACTOR = 5;
+
+    /** A donor is also given up after this many incomplete images of a bucket. */
+    private static final int MAX_ATTEMPTS = 50;
+
+    /**
+     * After a longer first pass, a second pass fetches the new files, which is faster than
+     * replication.
+     */
+    private static final long LONG_PASS_MILLIS = 300_000;
+
+    private static final String NO_REPLY = "no reply";
+
+    private final CloneContext context;
+    private final CloneSource source;
+    private final Calls calls;
+    private final Executor executor;
+    private final DownloadMeter meter;
+    private final long startMillis;
+
+    private int bucketId;
+    private int attempts;
+    private long bytesBeforeBucket;
+    private boolean isSecondPass;
+    private long retryMillis;
+    private Calls.@Nullable Call listing;
+    private @Nullable ImageDownload image;
+    private String clockState = "";
+    private String obstacle = NO_REPLY;
+
+    StoreDownload(CloneContext context, CloneReply.Offer offer, Calls calls, Executor executor)
+            throws IOException {
+        this.context = context;
+        this.source = offer.source();
+        this.calls = calls;
+        this.executor = executor;
+        this.meter = new DownloadMeter(context, offer);
+        this.startMillis = context.now();
+        this.retryMillis = startMillis;
+    }
+
+    int donor() {
+        return source.node();
+    }
+
+    DownloadMeter meter() {
+        return meter;
+    }
+
+    /** Returns the likely reason if the download makes no progress. */
+    String obstacle() {
+        return obstacle;
+    }
+
+    /** Returns null until all buckets are complete. */
+    @Nullable CloneInstaller advance() throws IOException, DonorException {
+        if (image != null && image.advance()) {
+            endImage(image);
+        }
+        if (bucketId == source.bucketCount()) {
+            if (isSecondPass || context.now() - startMillis < LONG_PASS_MILLIS) {
+                return new CloneInstaller(source, clockState);
+            }
+            isSecondPass = true;
+            bucketId = 0;
+        }
+        if (image == null && context.now() >= retryMillis) {
+            list();
+        }
+        return null;
+    }
+
+    private void list() throws IOException, DonorException {
+        if (listing == null) {
+            listing = calls.ask(donor(), new CloneRequest.ListBucket(bucketId));
+        }
+        CloneReply reply = listing.reply();
+        if (reply == null) {
+            return;
+        }
+        listing = null;
+        if (reply instanceof CloneReply.Rejection rejection) {
+            retryAfter(rejection);
+        } else {
+            beginImage((CloneReply.Listing) reply);
+        }
+    }
+
+    private void beginImage(CloneReply.Listing listed) throws IOException, DonorException {
+        if (!listed.source().equals(source)) {
+            throw new DonorException("the node has another data directory than before");
+        }
+        // Features arrive with the handshakes, which also say whether all nodes have agreed on
+        // them.
+        if (!context.store().features().containsAll(listed.features())) {
+            retryAfter(
+                    new CloneReply.Rejection(
+                            CloneReply.Cause.UNAVAILABLE,
+                            "this node lacks one of the store features "
+                                    + new TreeSet<>(listed.features())));
+            return;
+        }
+        obstacle = NO_REPLY;
+        clockState = listed.clockState();
+        image = new ImageDownload(listed, bucket(), calls, meter, executor);
+    }
+
+    private void endImage(ImageDownload ended) throws IOException, DonorException {
+        image = null;
+        ended.close();
+        CloneReply.Rejection failure = ended.failure();
+        if (failure == null) {
+            bucket().syncDirectories();
+            meter.onLocalWork();
+            bucketId++;
+            attempts = 0;
+            bytesBeforeBucket = meter.transferredBytes();
+            return;
+        }
+        if (failure.cause() != CloneReply.Cause.UNAVAILABLE) {
+            attempts++;
+        }
+        if (attempts >= MAX_ATTEMPTS
+                || meter.transferredBytes() - bytesBeforeBucket
+                        > MAX_TRANSFER_FACTOR * meter.totalBytesOf(bucketId)) {
+            throw new DonorException(
+                    "repeated attempts have not completed bucket %d: %s"
+                            .formatted(bucketId, failure.reason()));
+        }
+        retryAfter(failure);
+    }
+
+    private void retryAfter(CloneReply.Rejection rejection) throws DonorException {
+        obstacle = rejection.reason();
+        retryMillis =
+                context.now()
+                        + switch (rejection.cause()) {
+                            case REPLACED -> 0;
+                            case UNAVAILABLE -> RETRY_MILLIS;
+                            case UNREADABLE -> RETRY_AFTER_CORRUPTION_MILLIS;
+                            case UNSUITABLE, TOO_SMALL ->
+                                    throw new DonorException(rejection.reason());
+                        };
+    }
+
+    private ReceivedBucket bucket() {
+        return context.directory().bucket(source, bucketId);
+    }
+
+    @Override
+    public void close() throws IOException {
+        calls.cancelAll();
+        if (image != null) {
+            image.close();
+        }
+    }
+}

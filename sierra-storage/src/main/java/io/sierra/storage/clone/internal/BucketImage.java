@@ -1,0 +1,175 @@
+package io.sierra.storage.clone.internal;
+
+import io.sierra.storage.bucket.HealableBucket;
+import io.sierra.storage.healing.internal.StoreHealer;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.segment.SegmentHeader;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads the files of one listing from a running bucket. A file that the bucket has replaced or
+ * deleted is readable only if it was <i>pinned</i>, which means kept open. Not thread-safe.
+ */
+public final class BucketImage implements AutoCloseable {
+    /** Bounds the file descriptors of one image. */
+    public static final int MAX_PINNED_FILES = 256;
+
+    private static final Logger LOG = LoggerFactory.getLogger(BucketImage.class);
+
+    private final long id;
+    private final HealableBucket bucket;
+    private final Device device;
+    private final List<ImageFile> files;
+    private final StoreHealer healer;
+
+    /** The open files, by position in {@link #files}. */
+    private final NavigableMap<Integer, DeviceFile> pinned = new TreeMap<>();
+
+    BucketImage(long id, HealableBucket bucket, List<ImageFile> files, StoreHealer healer) {
+        this.id = id;
+        this.bucket = bucket;
+        this.device = bucket.device();
+        this.files = List.copyOf(files);
+        this.healer = healer;
+    }
+
+    public long id() {
+        return id;
+    }
+
+    /** Returns the files in the order in which they must be read. The open segment is last. */
+    public List<ImageFile> files() {
+        return files;
+    }
+
+    void pinOpenSegment() throws IOException {
+        if (!files.isEmpty() && files.getLast().isOpenSegment()) {
+            pinned.put(files.size() - 1, device.openForReading(pathOf(files.size() - 1)));
+        }
+    }
+
+    /**
+     * Pins files, the last ones first. A pinned file keeps its disk space after the bucket has
+     * deleted it, so the pins never exceed half of the free space.
+     */
+    public void pin(List<Integer> positions) throws IOException {
+        long budgetBytes = device.usableBytes() / 2;
+        for (int position : positions.reversed()) {
+            long lengthBytes = files.get(position).lengthBytes();
+            if (lengthBytes <= budgetBytes
+                    && pinned.size() < MAX_PINNED_FILES
+                    && tryToOpen(position)) {
+                budgetBytes -= lengthBytes;
+            }
+        }
+    }
+
+    private boolean tryToOpen(int position) {
+        try {
+            return open(position) != null;
+        } catch (IOException _) {
+            return false; // the read reports the error
+        }
+    }
+
+    /**
+     * Fills the buffer with stored bytes, and releases the files before this one.
+     *
+     * @return false if the listed version of the file no longer exists
+     */
+    public boolean read(int position, long fileOffset, ByteBuffer target) throws IOException {
+        release(pinned.headMap(position));
+        try {
+            DeviceFile file = open(position);
+            if (file == null) {
+                return false;
+            }
+            file.stored().read(target, fileOffset);
+            if (target.hasRemaining()) {
+                throw new EOFException(file.name() + " is truncated");
+            }
+            return true;
+        } catch (IOException e) {
+            if (files.get(position).isOpenSegment() || isCurrent(position)) {
+                throw e;
+            }
+            return false; // on a network file system, even an open file can be deleted
+        }
+    }
+
+    private @Nullable DeviceFile open(int position) throws IOException {
+        if (!pinned.containsKey(position)) {
+            pinned.put(position, device.openForReading(pathOf(position)));
+            boolean isListedVersion = false;
+            try {
+                isListedVersion = isCurrent(position);
+            } finally {
+                if (!isListedVersion) {
+                    release(pinned.subMap(position, position + 1));
+                }
+            }
+        }
+        return pinned.get(position);
+    }
+
+    private boolean isCurrent(int position) throws IOException {
+        try {
+            return device.versionOf(pathOf(position)) == files.get(position).version();
+        } catch (NoSuchFileException _) {
+            return false;
+        }
+    }
+
+    /** Returns the end of a segment's frames, which no rewrite of the segment changes. */
+    public long dataEndOf(ImageFile segment) throws IOException {
+        return segment.isOpenSegment()
+                ? segment.lengthBytes()
+                : headerOf(segment.segmentNumber() + 1).previousDataEnd();
+    }
+
+    /** Returns true if a repair has accepted a loss in a segment. */
+    public boolean hasAcceptedLoss(ImageFile segment) throws IOException {
+        return headerOf(segment.segmentNumber()).isOfAcceptedLoss();
+    }
+
+    private SegmentHeader headerOf(int number) throws IOException {
+        SegmentHeader header = bucket.headerOf(number);
+        if (header == null) {
+            healer.suspect(bucket.store().bucketId(), number);
+            throw new IOException(
+                    "the header of %s is corrupt".formatted(bucket.segment(number).dataFile()));
+        }
+        return header;
+    }
+
+    private String pathOf(int position) {
+        return files.get(position).pathIn(bucket.store().bucketId());
+    }
+
+    private static void release(Map<Integer, DeviceFile> open) {
+        for (DeviceFile file : open.values()) {
+            try {
+                file.close();
+            } catch (IOException e) {
+                LOG.debug("cannot close {}", file.name(), e);
+            }
+        }
+        open.clear();
+    }
+
+    @Override
+    public void close() {
+        release(pinned);
+    }
+}

@@ -1,0 +1,161 @@
+package io.sierra.storage.clone.internal;
+
+import io.sierra.storage.EventStore;
+import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.bucket.HealableBucket;
+import io.sierra.storage.bucket.HealableBucket.OpenSegment;
+import io.sierra.storage.healing.internal.StoreHealer;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists the files that a kill would leave in a running bucket (rule N2). The bucket keeps writing,
+ * so the lister reads the directories until two readings agree. Not thread-safe.
+ */
+public final class BucketLister {
+    private static final int MAX_ATTEMPTS = 10;
+
+    private final EventStore store;
+    private final Bucket bucket;
+    private final BucketTree tree;
+
+    /**
+     * The files of earlier listings by name, because reading a length from cold storage is slow.
+     */
+    private final Map<String, ImageFile> described = new HashMap<>();
+
+    public BucketLister(EventStore store, Device device, int bucketId) {
+        this.store = store;
+        this.bucket = store.buckets().get(bucketId);
+        this.tree = new BucketTree(device, bucketId);
+    }
+
+    /**
+     * Returns an image, which the caller must close.
+     *
+     * @param id a random number, which also serves as the version of the open segment
+     * @throws IOException if the bucket cannot be copied now
+     */
+    public BucketImage list(long id) throws IOException {
+        for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+            try {
+                BucketImage image = tryToList(id);
+                if (image != null) {
+                    return image;
+                }
+            } catch (NoSuchFileException _) {
+                // A merge has deleted a file since the directory was read.
+            }
+        }
+        throw new IOException(
+                "the files of bucket %d change too quickly".formatted(bucket.bucketId()));
+    }
+
+    private @Nullable BucketImage tryToList(long id) throws IOException {
+        HealableBucket open = requireSteady();
+        int last = open.openSegment().number();
+        Map<String, Long> versions = versions(last, id);
+        // Read after the other files, so that no index or compaction refers to a later frame.
+        OpenSegment end = open.openSegment();
+        List<ImageFile> files = describe(versions, end);
+        BucketImage image = new BucketImage(id, open, files, store.healer());
+        boolean isValid = false;
+        try {
+            image.pinOpenSegment();
+            isValid =
+                    end.number() == last
+                            && versions.equals(versions(last, id))
+                            && requireSteady().store() == open.store()
+                            && endsWithSegment(files, last);
+            return isValid ? image : null;
+        } finally {
+            if (!isValid) {
+                image.close();
+            }
+        }
+    }
+
+    /** Throws unless the bucket's state is complete without the files that an image omits. */
+    private HealableBucket requireSteady() throws IOException {
+        HealableBucket open = HealableBucket.of(bucket);
+        if (open == null || open.store().failure() != null) {
+            throw unavailable("is loading or has failed");
+        }
+        if (bucket.removal() != null) {
+            throw unavailable("is removing partitions");
+        }
+        if (bucket.partitionIds().stream().anyMatch(id -> bucket.damageOf(id) != null)
+                || StoreHealer.hasUnfinishedSegments(open)) {
+            throw unavailable("is being healed");
+        }
+        return open;
+    }
+
+    private Map<String, Long> versions(int openSegment, long id) throws IOException {
+        Map<String, Long> versions = new LinkedHashMap<>();
+        for (String name : tree.files()) {
+            boolean isOpen = SegmentId.numberInText(name) == openSegment;
+            versions.put(name, isOpen ? id : tree.device().versionOf(tree.pathOf(name)));
+        }
+        return versions;
+    }
+
+    /** Orders the files for copying: those that change least come first. */
+    private List<ImageFile> describe(Map<String, Long> versions, OpenSegment end)
+            throws IOException {
+        described
+                .values()
+                .removeIf(file ->
+                        file.isOpenSegment()
+                                || !Objects.equals(versions.get(file.name()), file.version()));
+        List<ImageFile> files = new ArrayList<>();
+        for (Map.Entry<String, Long> entry : versions.entrySet()) {
+            String name = entry.getKey();
+            ImageFile file = described.get(name);
+            if (file == null) {
+                boolean isOpen = SegmentId.numberInText(name) == end.number();
+                long length = isOpen ? end.dataEnd() : storedLengthOf(name);
+                file = new ImageFile(name, entry.getValue(), length, isOpen);
+                described.put(name, file);
+            }
+            files.add(file);
+        }
+        files.sort(
+                Comparator.comparing(ImageFile::isOpenSegment)
+                        .thenComparing(file -> !file.isSegment()));
+        return files;
+    }
+
+    private long storedLengthOf(String name) throws IOException {
+        return tree.device().storedLengthOf(tree.pathOf(name));
+    }
+
+    /** Returns false while the next segment is being created. Throws if a segment is missing. */
+    private boolean endsWithSegment(List<ImageFile> files, int last) throws IOException {
+        BitSet present = new BitSet();
+        files.stream()
+                .filter(file -> file.isSegment() && file.lengthBytes() > 0)
+                .forEach(file -> present.set(file.segmentNumber()));
+        int missing = present.nextClearBit(0);
+        if (missing <= last) {
+            store.healer().suspect(bucket.bucketId(), missing);
+            throw unavailable("lacks segment " + missing);
+        }
+        return files.stream().allMatch(file -> file.segmentNumber() <= last);
+    }
+
+    private IOException unavailable(String predicate) {
+        return new IOException("bucket %d %s".formatted(bucket.bucketId(), predicate));
+    }
+}
