@@ -70,11 +70,7 @@ public final class SimulatedDisk {
         DiskFaultInjector faults = device.faults();
         switch (trouble) {
             case NONE -> {}
-            case CRASH -> {
-                long operations = random.nextInt(1 << random.nextInt(1, 11));
-                crashAt = faults.count() + operations;
-                faults.crashAfter(operations);
-            }
+            case CRASH -> crashAfter(random.nextInt(1 << random.nextInt(1, 11)));
             case FAILURE -> {
                 DiskFaultInjector.Operation operation = anyOperation();
                 long nth = random.nextInt(1, 1 << random.nextInt(1, 8));
@@ -92,6 +88,12 @@ public final class SimulatedDisk {
             case FULL -> changeRoom();
             case READ_ONLY -> faults.setReadOnlyAfter(random.nextInt(1 << random.nextInt(1, 10)));
         }
+    }
+
+    /** Arms a crash after this many more operations. */
+    public void crashAfter(long operations) {
+        crashAt = device.faults().count() + operations;
+        device.faults().crashAfter(operations);
     }
 
     private DiskFaultInjector.Operation anyOperation() {

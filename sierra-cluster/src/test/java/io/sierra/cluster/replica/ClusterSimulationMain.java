@@ -16,6 +16,7 @@ final class ClusterSimulationMain {
     static final String MEMBERSHIP = "--membership";
     static final String LOSSES = "--losses";
     static final String HEALING = "--healing";
+    static final String CLONE = "--clone";
     private static final String PROTOCOL = "--protocol";
 
     private static final long FIRST_SEED_WITH_MEMBERSHIP = 30_000;
@@ -25,7 +26,7 @@ final class ClusterSimulationMain {
 
     public static void main(String[] args) throws Exception {
         String option =
-                Stream.of(PROTOCOL, MEMBERSHIP, LOSSES, HEALING)
+                Stream.of(PROTOCOL, MEMBERSHIP, LOSSES, HEALING, CLONE)
                         .filter(List.of(args)::contains)
                         .findFirst()
                         .orElse(CLUSTER);
@@ -34,6 +35,7 @@ final class ClusterSimulationMain {
                     case PROTOCOL -> ReplicationSimulation::tell;
                     case MEMBERSHIP -> MembershipSimulation::run;
                     case HEALING -> ClusterStoreSimulation::tellHealing;
+                    case CLONE -> ClusterStoreSimulation::tellClones;
                     case LOSSES -> ClusterStoreSimulation::tellLosses;
                     default -> ClusterSimulationMain::runCluster;
                 };

@@ -53,6 +53,14 @@ final class ClusterStoreSimulation {
     /** Deadline for all nodes to recover and accept appends again. */
     private static final long RECOVERY = 10_000 * MILLI;
 
+    /** Deadline for a clone, which exceeds the receiver's timeouts for two donors. */
+    private static final long CLONING = 90_000 * MILLI;
+
+    /** The kinds of {@link #injectFault} below this number cause no I/O errors. */
+    private static final int KINDS_WITHOUT_DISK_ERRORS = 10;
+
+    private static final int ALL_KINDS = 14;
+
     private static final long STEP = 100 * MILLI;
 
     private final SimulationEnvironment world;
@@ -95,20 +103,33 @@ final class ClusterStoreSimulation {
         new ClusterStoreSimulation(seed, trace).runWithCorruption();
     }
 
+    /** Runs only the cloning of emptied nodes, amid the other faults. */
+    static void tellClones(long seed, SimulationTrace trace) throws IOException {
+        new ClusterStoreSimulation(seed, trace, /* clones= */ true).runWithClones();
+    }
+
     /** Returns true for half of the even seeds and half of the odd seeds. */
     static boolean compresses(long seed) {
         return Long.bitCount(seed) % 2 == 1;
     }
 
     ClusterStoreSimulation(long seed, SimulationTrace trace) {
-        this.isScaledOut = seed >= FIRST_SEED_WITH_ZONES && seed % 2 == 0;
+        this(seed, trace, /* clones= */ false);
+    }
+
+    private ClusterStoreSimulation(long seed, SimulationTrace trace, boolean clones) {
+        this.isScaledOut = !clones && seed >= FIRST_SEED_WITH_ZONES && seed % 2 == 0;
         this.hasLosses = seed >= FIRST_SEED_WITH_LOSSES && seed % 3 == 0;
         SimulationEnvironment small =
                 SimulationEnvironment.create(
                         RandomGeneratorFactory.of("L64X128MixRandom").create(seed),
                         compresses(seed),
                         trace);
-        this.world = isScaledOut ? small.scaledOut() : small;
+        if (clones) {
+            this.world = small.fullyReplicated();
+        } else {
+            this.world = isScaledOut ? small.scaledOut() : small;
+        }
         this.zones = isScaledOut && world.isOneIn(2) ? world.random().nextInt(3, 5) : 0;
         this.confirmed = new CommittedEventsModel(world.partitioning().partitionCount());
         this.network = new SimulatedNetwork(world);
@@ -212,6 +233,62 @@ final class ClusterStoreSimulation {
         clients.check();
         requireErased();
         corruption.verify();
+    }
+
+    private void runWithClones() throws IOException {
+        CloneScenario clones = new CloneScenario(world, servers);
+        for (SimulatedServer server : servers) {
+            server.start(DiskFault.NONE);
+        }
+        hasLostDisk = true; // each round loses its own disks
+        pass(world.random().nextLong(3_000) * MILLI);
+        stopFaults();
+        for (int round = world.random().nextInt(3); round >= 0; round--) {
+            await("segments are sealed", CLONING, clones::nodeWithoutSealedSegment);
+            await("all copies are there", this::incomplete);
+            cloneAmidFaults(clones, /* hasDiskErrors= */ round > 0 && !world.isOneIn(3));
+        }
+        continueWithMinorityDown();
+        requireProgress();
+        settle();
+        clients.check();
+        requireErased();
+        servers.forEach(CloneScenario::verify);
+        world.note("-- %d clones are installed: %s", clones.installedClones(), summary());
+    }
+
+    /** Empties a minority of the nodes. Only a disk error excuses a fallback to the logs. */
+    private void cloneAmidFaults(CloneScenario clones, boolean hasDiskErrors) throws IOException {
+        List<SimulatedServer> emptied = new ArrayList<>(servers);
+        Collections.shuffle(emptied, world.random());
+        emptied.subList(1 + world.random().nextInt(servers.size() / 2), servers.size()).clear();
+        int expected = clones.installedClones() + emptied.size();
+        for (SimulatedServer server : emptied) {
+            server.loseDisk();
+            server.startNow();
+        }
+        isQuiet = false;
+        network.setFaultyOneIn(world.random().nextInt(10, 200));
+        for (int i = world.random().nextInt(8); i >= 0; i--) {
+            pass(world.random().nextLong(50, 900) * MILLI);
+            if (world.isOneIn(4)) {
+                emptied.getFirst()
+                        .disk()
+                        .injectFault(
+                                hasDiskErrors ? DiskFault.any(world.random()) : DiskFault.CRASH);
+            } else {
+                injectFault(hasDiskErrors ? ALL_KINDS : KINDS_WITHOUT_DISK_ERRORS);
+            }
+        }
+        pass(world.random().nextLong(1_000) * MILLI);
+        stopFaults();
+        for (SimulatedServer server : emptied) {
+            await("the clone ends", CLONING, () -> CloneScenario.unfinishedAt(server));
+        }
+        if (!hasDiskErrors && clones.installedClones() != expected) {
+            throw violation(
+                    "%d clones are installed instead of %d", clones.installedClones(), expected);
+        }
     }
 
     /** Runs only the scenario of {@link #acceptLosses}, on a new cluster. */
@@ -550,8 +627,12 @@ final class ClusterStoreSimulation {
     }
 
     private void injectFault() {
+        injectFault(ALL_KINDS);
+    }
+
+    private void injectFault(int kinds) {
         SimulatedServer server = servers.get(world.random().nextInt(servers.size()));
-        int kind = world.random().nextInt(14);
+        int kind = world.random().nextInt(kinds);
         world.note("-- trouble %d for node %d", kind, server.index());
         switch (kind) {
             case 0, 1 -> restart(server);
@@ -795,7 +876,11 @@ final class ClusterStoreSimulation {
     }
 
     private void await(String what, AwaitedCondition condition) {
-        long deadline = world.time().now() + RECOVERY;
+        await(what, RECOVERY, condition);
+    }
+
+    private void await(String what, long timeout, AwaitedCondition condition) {
+        long deadline = world.time().now() + timeout;
         String found = condition.find();
         while (found != null) {
             if (world.time().now() >= deadline) {
@@ -803,7 +888,7 @@ final class ClusterStoreSimulation {
                         servers.stream()
                                 .map(server -> server.index() + ": " + server.process())
                                 .collect(Collectors.joining("\n  ", "\n  ", ""));
-                throw violation("not within 10 s: %s: %s%s", what, found, nodes);
+                throw violation("not within %d ms: %s: %s%s", timeout / MILLI, what, found, nodes);
             }
             pass(STEP);
             found = condition.find();

@@ -73,6 +73,16 @@ final class ClusterStoreSimulationTest {
                 RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS, 3));
     }
 
+    @Test
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    @ScaledTest
+    void underRandomFaults_emptiedNodesInstallIntactClones() {
+        SimulationRun.assertPasses(
+                ClusterSimulationMain.CLONE,
+                ClusterStoreSimulation::tellClones,
+                RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS, 1, 3));
+    }
+
     private static void simulate(LongStream seeds) {
         SimulationRun.assertPasses(
                 ClusterSimulationMain.CLUSTER, ClusterStoreSimulation::tell, seeds);

@@ -9,7 +9,7 @@ import java.util.StringJoiner;
 record LazyMessageFormatter(byte[] encoded) {
     @Override
     public String toString() {
-        if (encoded[0] < MessageKinds.PROBE) {
+        if (encoded[0] < MessageKinds.PROBE || SimulatedProcess.isCloneMessage(encoded)) {
             return "message of kind " + encoded[0];
         }
         StringJoiner text = new StringJoiner("; ");

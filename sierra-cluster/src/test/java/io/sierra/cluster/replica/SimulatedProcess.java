@@ -5,12 +5,16 @@ import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
 import io.sierra.cluster.LatestEnd;
 import io.sierra.cluster.MessageKinds;
+import io.sierra.cluster.internal.CloneOptions;
 import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.Hello;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.partition.CopyLimits;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.remote.ReplicaCleaner;
+import io.sierra.cluster.writers.internal.clone.CloneContext;
+import io.sierra.cluster.writers.internal.clone.CloneMessages;
+import io.sierra.cluster.writers.internal.clone.CloneService;
 import io.sierra.cluster.writers.internal.reads.SimulatedReadPath;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
@@ -27,6 +31,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +54,7 @@ final class SimulatedProcess {
     private final SimulatedReadPath clientSide;
     private final SimulatedMembership membership;
     private final ReplicaCleaner cleaner;
+    private final @Nullable CloneService cloning;
     private final List<AgentRun> runs = new ArrayList<>();
     private final long[] seenEnds;
     private final Set<Integer> shownBuckets = new HashSet<>();
@@ -79,7 +85,8 @@ final class SimulatedProcess {
             String zone,
             SimulatedDisk disk,
             CommittedEventsModel confirmed,
-            PeerLinks links)
+            PeerLinks links,
+            boolean clones)
             throws IOException {
         this.world = world;
         this.disk = disk;
@@ -156,6 +163,7 @@ final class SimulatedProcess {
                             clientSide.known(),
                             replicas,
                             Duration.ofMillis(10));
+            this.cloning = clones ? cloneService(ownLinks, identity) : null;
         } catch (IOException | RuntimeException e) {
             isEnded = true;
             replica.close();
@@ -167,6 +175,36 @@ final class SimulatedProcess {
             schedule(run, world.random().nextLong(TICK));
         }
         tickClients();
+    }
+
+    private CloneService cloneService(PeerLinks links, Identity identity) throws IOException {
+        return new CloneService(
+                new CloneContext(
+                        store(),
+                        disk.device(),
+                        new SimulatedClusterView(
+                                membership.state(), disk.device(), table, clientSide.known()),
+                        (node, message) -> {
+                            links.send(node, message);
+                            return true;
+                        },
+                        new CloneOptions(true, _ -> null),
+                        /* bytesPerSecond= */ 1L << world.random().nextInt(18, 24),
+                        () -> nanoTime() / MILLI,
+                        world.random()::nextLong),
+                /* isMember= */ identity.clusterId() != null);
+    }
+
+    CloneService cloning() {
+        return Objects.requireNonNull(cloning);
+    }
+
+    boolean isCloning() {
+        return cloning != null && cloning.isPending();
+    }
+
+    static boolean isCloneMessage(byte[] message) {
+        return message[0] == CloneMessages.REQUEST_KIND || message[0] == CloneMessages.REPLY_KIND;
     }
 
     private void onBatch(int bucketId) {
@@ -326,6 +364,10 @@ final class SimulatedProcess {
         frozenUntil = world.time().now() + duration;
     }
 
+    boolean isFrozen() {
+        return world.time().now() < frozenUntil;
+    }
+
     // ---- External inputs
 
     void receive(int node, byte[] message) {
@@ -333,10 +375,12 @@ final class SimulatedProcess {
         if (wait > 0) {
             world.time().after(wait, () -> receive(node, message));
         } else if (!isDown() && membership.isMember(node)) {
-            if (message[0] >= MessageKinds.PROBE) {
-                replicas.onMessages(node, ByteBuffer.wrap(message));
-            } else {
+            if (isCloneMessage(message)) {
+                cloning().onMessage(node, message);
+            } else if (message[0] < MessageKinds.PROBE) {
                 clientSide.onMessage(node, message);
+            } else if (!isCloning()) { // rule N1
+                replicas.onMessages(node, ByteBuffer.wrap(message));
             }
             wake();
         }
@@ -494,6 +538,13 @@ final class SimulatedProcess {
     void close() throws IOException {
         isEnded = true;
         clientSide.close();
-        replica.close();
+        if (cloning != null) {
+            cloning.close();
+        }
+        if (cloning != null && cloning.completion().isDone()) {
+            cloning.completion().resultNow().closeAndInstall(store(), disk.device());
+        } else {
+            replica.close();
+        }
     }
 }

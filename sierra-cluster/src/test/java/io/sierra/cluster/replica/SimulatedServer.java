@@ -8,6 +8,7 @@ import io.sierra.storage.SimulatedDisk;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A simulated machine: a disk, and the successive server processes that use it. */
@@ -26,6 +27,8 @@ final class SimulatedServer {
     private @Nullable SimulatedProcess process;
     private long starts;
     private boolean isHeld;
+    private boolean clones;
+    private Runnable onStarted = () -> {};
 
     /** Creates a stopped server with an empty disk; {@code all} will also contain this server. */
     SimulatedServer(
@@ -62,6 +65,12 @@ final class SimulatedServer {
         zone = changed;
     }
 
+    /** Gives later processes a clone service. The listener runs before their first step. */
+    void enableCloning(Runnable startListener) {
+        clones = true;
+        onStarted = startListener;
+    }
+
     SimulatedDisk disk() {
         return disk;
     }
@@ -89,7 +98,9 @@ final class SimulatedServer {
         disk.begin(trouble);
         long start = ++starts;
         try {
-            process = new SimulatedProcess(world, index, wanted, zone, disk, confirmed, this::send);
+            process =
+                    new SimulatedProcess(
+                            world, index, wanted, zone, disk, confirmed, this::send, clones);
         } catch (IOException e) {
             world.note("node %d does not start: %s", index, e);
             disk.requireExcuse(e);
@@ -97,6 +108,7 @@ final class SimulatedServer {
             startLater(DiskFault.NONE);
             return;
         }
+        onStarted.run();
         lookAround(start);
         workInBackground(start);
     }
@@ -159,6 +171,15 @@ final class SimulatedServer {
             stopping.stop();
             awaitStop(stopping);
         }
+    }
+
+    /** Closes a process whose clone is complete, and crashes before the next start. */
+    void restartToInstall() {
+        close(Objects.requireNonNull(process));
+        process = null;
+        var _ = disk.end();
+        tellOthersThatItIsGone();
+        startLater(DiskFault.NONE);
     }
 
     private void awaitStop(SimulatedProcess stopping) {

@@ -114,6 +114,23 @@ record SimulationEnvironment(
                 trace);
     }
 
+    /** Returns this configuration with a fixed size, at which every node has every partition. */
+    SimulationEnvironment fullyReplicated() {
+        int count = sizes.getFirst().replicationFactor();
+        return new SimulationEnvironment(
+                count,
+                List.of(new Wanted(count, count)),
+                threads,
+                options,
+                compresses,
+                lengths,
+                limits,
+                times,
+                time,
+                random,
+                trace);
+    }
+
     Partitioning partitioning() {
         return options.partitioning();
     }
