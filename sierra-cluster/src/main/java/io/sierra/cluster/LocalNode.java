@@ -42,6 +42,7 @@ import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.DamageListener;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.bucket.internal.ArchiveTiming;
+import io.sierra.storage.clone.internal.CloneInstaller;
 import io.sierra.storage.concurrent.DurationCounts;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.deadline.internal.DeadlineOptions;
@@ -829,6 +830,17 @@ public final class LocalNode implements Node {
         transferLeadership();
     }
 
+    private void install(CloneInstaller installer) {
+        try {
+            installer.closeAndInstall(store, device);
+        } catch (IOException e) {
+            LOG.error(
+                    "failed to install the clone; the node copies any missing logs from the"
+                            + " leaders",
+                    e);
+        }
+    }
+
     @Override
     public void close() {
         writers.close();
@@ -844,7 +856,7 @@ public final class LocalNode implements Node {
             subscriptions.close();
             Hello.Layout layout = nextLayout;
             if (cloning != null && cloning.completion().isDone()) {
-                cloning.completion().resultNow().closeAndInstall(store, device);
+                install(cloning.completion().resultNow());
             } else if (layout == null) {
                 store.close();
             } else {

@@ -146,8 +146,10 @@ public final class KnownPartitions {
             // A removed voter never receives the CONFIG entry that removes it.
             return reportedIndex <= view.configurationIndex();
         }
-        // An uncommitted configuration does not remove any node yet.
-        return view.confirmedIndex() < view.configurationIndex()
+        // An uncommitted configuration does not remove any node yet. A log that lacks committed
+        // entries may instead be that of a clone, which was never a voter.
+        return view.lag() == 0
+                && view.confirmedIndex() < view.configurationIndex()
                 && reportedIndex < view.configurationIndex();
     }
 

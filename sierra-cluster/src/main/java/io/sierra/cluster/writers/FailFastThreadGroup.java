@@ -30,7 +30,7 @@ public final class FailFastThreadGroup {
     }
 
     /** Logs an unexpected error on a state-owning thread and halts the process. */
-    static void onBug(Throwable bug) {
+    public static void onBug(Throwable bug) {
         try {
             LOG.error(
                     "{} hit a fatal internal error; the process is exiting",

@@ -48,6 +48,27 @@ final class KnownPartitionsTest {
         assertThat(known.isKnown(PARTITION)).isTrue();
     }
 
+    /** The missing entry may be a tombstone. */
+    @Test
+    void cloneThatEndsWithAnUncommittedConfiguration_isNotLocalWhileItLags() {
+        List<Member> voters = List.of(new Member(1, 7), new Member(2, 7));
+        table.setView(
+                PARTITION,
+                new PartitionView(
+                        voters.getFirst(),
+                        1025,
+                        9,
+                        8,
+                        9,
+                        voters,
+                        1,
+                        /* lag= */ 1,
+                        /* conflict= */ null));
+
+        assertThat(known.isHere(PARTITION)).isFalse();
+        assertThat(known.isKnown(PARTITION)).isFalse();
+    }
+
     @Test
     void voterOfAConfigurationThatWasNeverCommitted_isNotLocal() {
         show(9, 8, 0, 1, 2, 3);

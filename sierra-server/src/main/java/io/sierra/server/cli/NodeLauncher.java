@@ -261,7 +261,7 @@ final class NodeLauncher implements ServerLauncher {
         }
         return count <= own
                         || new WriteBufferCheck(count, config.settings().segment().sizeBytes())
-                                .hasAmpleRoom()
+                                .leavesMostMemory()
                 ? null
                 : "the node has %d buckets, which need a larger SIERRA_HEAP on this node"
                         .formatted(count);

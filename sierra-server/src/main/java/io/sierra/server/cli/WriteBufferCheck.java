@@ -28,7 +28,7 @@ record WriteBufferCheck(int buckets, long segmentSizeBytes) {
     }
 
     /** Returns true if the buffers leave three quarters of the direct memory to the connections. */
-    boolean hasAmpleRoom() {
+    boolean leavesMostMemory() {
         return neededBytes() <= limitBytes() / 4;
     }
 

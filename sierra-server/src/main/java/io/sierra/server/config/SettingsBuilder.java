@@ -5,6 +5,7 @@ import io.sierra.storage.MetaFile;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.agent.BucketAgents;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -108,8 +109,14 @@ final class SettingsBuilder {
                 get(ConfigOptions.ACCESS_USERS_FILE)
                         .map(host.workingDirectory()::resolve)
                         .orElse(null),
-                get(ConfigOptions.ACCESS_PROTECTED_MODE)
-                        .orElseGet(() -> store.isEmpty() || store.get().madeSinceUsers()));
+                get(ConfigOptions.ACCESS_PROTECTED_MODE).orElseGet(this::isProtectedByDefault));
+    }
+
+    /** A cloned store is new, although its id may come from a store that predates ACLs. */
+    private boolean isProtectedByDefault() {
+        return store.isEmpty()
+                || store.get().madeSinceUsers()
+                || Files.exists(directory().resolve("clone-id"));
     }
 
     private Settings settings(Settings.@Nullable Cluster clusterSettings) {

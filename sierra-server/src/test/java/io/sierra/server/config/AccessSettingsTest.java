@@ -43,6 +43,9 @@ final class AccessSettingsTest {
                 meta, Files.readString(meta).replaceAll("\"store_id\" : \"[^\"]*\"", old));
 
         assertThat(host.settings().access().isProtected()).isFalse();
+        Path cloneId = Files.createFile(meta.resolveSibling("clone-id"));
+        assertThat(host.settings().access().isProtected()).as("a clone of that store").isTrue();
+        Files.delete(cloneId);
         host.flags.put("access.protected_mode", "true");
         assertThat(host.settings().access().isProtected()).isTrue();
     }

@@ -495,4 +495,12 @@ public final class BucketArchive {
     synchronized void close() {
         closed = true;
     }
+
+    /**
+     * Returns the length that a link's target has according to its name; 0 if the name has none.
+     */
+    @Internal
+    public static long lengthBytesIn(String linkTarget) {
+        return new ArchivedFile(linkTarget).lengthBytes();
+    }
 }

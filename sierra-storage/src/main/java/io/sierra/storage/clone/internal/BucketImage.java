@@ -90,6 +90,9 @@ public final class BucketImage implements AutoCloseable {
      */
     public boolean read(int position, long fileOffset, ByteBuffer target) throws IOException {
         release(pinned.headMap(position));
+        if (position < files.size() - 1 && !bucket.hasSpace(bucket.files().segmentSizeBytes())) {
+            release(pinned.subMap(position + 1, files.size() - 1)); // appends need the space
+        }
         try {
             DeviceFile file = open(position);
             if (file == null) {

@@ -2,6 +2,7 @@ package io.sierra.storage.clone.internal;
 
 import io.sierra.storage.EventStore;
 import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.bucket.BucketArchive;
 import io.sierra.storage.bucket.HealableBucket;
 import io.sierra.storage.bucket.HealableBucket.OpenSegment;
 import io.sierra.storage.healing.internal.StoreHealer;
@@ -12,11 +13,9 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,11 +28,6 @@ public final class BucketLister {
     private final EventStore store;
     private final Bucket bucket;
     private final BucketTree tree;
-
-    /**
-     * The files of earlier listings by name, because reading a length from cold storage is slow.
-     */
-    private final Map<String, ImageFile> described = new HashMap<>();
 
     public BucketLister(EventStore store, Device device, int bucketId) {
         this.store = store;
@@ -114,22 +108,12 @@ public final class BucketLister {
     /** Orders the files for copying: those that change least come first. */
     private List<ImageFile> describe(Map<String, Long> versions, OpenSegment end)
             throws IOException {
-        described
-                .values()
-                .removeIf(file ->
-                        file.isOpenSegment()
-                                || !Objects.equals(versions.get(file.name()), file.version()));
         List<ImageFile> files = new ArrayList<>();
         for (Map.Entry<String, Long> entry : versions.entrySet()) {
             String name = entry.getKey();
-            ImageFile file = described.get(name);
-            if (file == null) {
-                boolean isOpen = SegmentId.numberInText(name) == end.number();
-                long length = isOpen ? end.dataEnd() : storedLengthOf(name);
-                file = new ImageFile(name, entry.getValue(), length, isOpen);
-                described.put(name, file);
-            }
-            files.add(file);
+            boolean isOpen = SegmentId.numberInText(name) == end.number();
+            long length = isOpen ? end.dataEnd() : storedLengthOf(name);
+            files.add(new ImageFile(name, entry.getValue(), length, isOpen));
         }
         files.sort(
                 Comparator.comparing(ImageFile::isOpenSegment)
@@ -137,8 +121,12 @@ public final class BucketLister {
         return files;
     }
 
+    /** Takes the length of a cold segment from its link, because cold storage is slow. */
     private long storedLengthOf(String name) throws IOException {
-        return tree.device().storedLengthOf(tree.pathOf(name));
+        String path = tree.pathOf(name);
+        long coldBytes =
+                tree.device().linkTarget(path).map(BucketArchive::lengthBytesIn).orElse(0L);
+        return coldBytes > 0 ? coldBytes : tree.device().storedLengthOf(path);
     }
 
     /** Returns false while the next segment is being created. Throws if a segment is missing. */

@@ -66,7 +66,8 @@ public final class ReceivedBucket {
 
     /** Durably deletes everything except the given files, which have been received. */
     public void retainOnly(Collection<ImageFile> kept) throws IOException {
-        // Markers go first, so that an old marker never vouches for a new, unfinished file.
+        // Markers go first, so that an old marker never makes a new, unfinished file count as
+        // received.
         device.createDirectories(markers);
         Set<String> keptMarkers =
                 kept.stream().map(ReceivedBucket::markerOf).collect(Collectors.toSet());

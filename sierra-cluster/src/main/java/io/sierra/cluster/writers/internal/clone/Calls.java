@@ -64,7 +64,7 @@ final class Calls {
     }
 
     /** Sends a request once, and ignores the reply. */
-    void tell(int node, CloneRequest request) {
+    void sendOnce(int node, CloneRequest request) {
         new Call(node, request).send();
     }
 

@@ -52,6 +52,10 @@ final class CloneReceiver implements AutoCloseable {
     private boolean isAssigned;
     private long searchStartMillis;
     private long reviewMillis;
+    private long cleanupMillis = Long.MIN_VALUE;
+
+    /** The last time at which no partition had a leader. */
+    private long leaderlessMillis;
 
     @Published private volatile Phase phase = Phase.RUNNING;
     @Published private volatile @Nullable CloneProgress progress;
@@ -69,6 +73,7 @@ final class CloneReceiver implements AutoCloseable {
         }
         this.reviewMillis = context.now();
         this.searchStartMillis = reviewMillis;
+        this.leaderlessMillis = reviewMillis;
     }
 
     /** Returns true while the store may still be replaced. Any thread. */
@@ -118,7 +123,7 @@ final class CloneReceiver implements AutoCloseable {
             LOG.error("the clone has failed", e);
             fallBack(Level.WARN, e.toString());
         }
-        if (phase == Phase.DELETING && context.now() >= reviewMillis) {
+        if (phase == Phase.DELETING && context.now() >= cleanupMillis) {
             deleteFiles();
         }
     }
@@ -129,7 +134,12 @@ final class CloneReceiver implements AutoCloseable {
     private void review() {
         ClusterView.Share share = context.cluster().share();
         isAssigned = share == ClusterView.Share.ALL;
-        if (context.cluster().hasOwnLog()) {
+        if (!context.cluster().hasLeader()) {
+            leaderlessMillis = context.now();
+        }
+        if (!context.options().isEnabled()) {
+            fallBack(Level.INFO, "cluster.clone is false");
+        } else if (context.cluster().hasOwnLog()) {
             fallBack(Level.DEBUG, "the store is no longer empty");
         } else if (share == ClusterView.Share.SOME) {
             fallBack(Level.INFO, "the cluster has more nodes than replicas");
@@ -204,14 +214,15 @@ final class CloneReceiver implements AutoCloseable {
 
     /**
      * Waits for a donor as long as its files would take to copy again. For example, a node that has
-     * 15 GB waits two minutes at the default rate. Without a leader, no other copy could finish
-     * either.
+     * 15 GB waits two minutes at the default rate. Time without a leader does not count once files
+     * have arrived, because no other copy could finish, and the files may be the last copy of their
+     * events.
      */
     private boolean hasTimedOut(long idleMillis, long presentBytes) {
         long copyMillis = TimeUnit.SECONDS.toMillis(presentBytes / context.bytesPerSecond());
-        return idleMillis >= MAX_TIMEOUT_MILLIS
-                || (idleMillis >= Math.max(MIN_TIMEOUT_MILLIS, copyMillis)
-                        && context.cluster().hasLeader());
+        long countedMillis = Math.min(idleMillis, context.now() - leaderlessMillis);
+        return countedMillis >= Math.clamp(copyMillis, MIN_TIMEOUT_MILLIS, MAX_TIMEOUT_MILLIS)
+                || (presentBytes == 0 && idleMillis >= MAX_TIMEOUT_MILLIS);
     }
 
     private void fallBack(Level level, String reason) {
@@ -221,7 +232,6 @@ final class CloneReceiver implements AutoCloseable {
                         reason);
         close();
         phase = Phase.DELETING;
-        reviewMillis = context.now();
     }
 
     /** The node stays silent until the files are gone, because no erasure would ever reach them. */
@@ -235,7 +245,7 @@ final class CloneReceiver implements AutoCloseable {
                             .formatted(context.device().describe(CloneDirectory.PATH), e);
             LOG.error("{}; retrying", problem);
             progress = new CloneProgress(0, 0, 0, problem);
-            reviewMillis = context.now() + CLEANUP_RETRY_MILLIS;
+            cleanupMillis = context.now() + CLEANUP_RETRY_MILLIS;
         }
     }
 

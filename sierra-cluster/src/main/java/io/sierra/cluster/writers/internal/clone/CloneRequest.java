@@ -6,7 +6,11 @@ import java.util.List;
  * A message from the receiver of a clone. Requests refer to positions in a listing, never to paths.
  */
 sealed interface CloneRequest {
-    int CHUNK_BYTES = 256 << 10;
+    /**
+     * Fills five frames of the transport, and keeps a reply below the 256 KB of ZGC's small
+     * objects.
+     */
+    int CHUNK_BYTES = 236 << 10;
 
     /** Asks whether the node can be a donor. */
     record Describe() implements CloneRequest {}

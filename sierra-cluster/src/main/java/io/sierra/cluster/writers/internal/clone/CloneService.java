@@ -2,6 +2,7 @@ package io.sierra.cluster.writers.internal.clone;
 
 import io.sierra.cluster.internal.CloneProgress;
 import io.sierra.cluster.routing.MessageReader;
+import io.sierra.cluster.writers.FailFastThreadGroup;
 import io.sierra.storage.clone.internal.CloneDirectory;
 import io.sierra.storage.clone.internal.CloneInstaller;
 import io.sierra.storage.concurrent.Published;
@@ -38,9 +39,8 @@ public final class CloneService implements AutoCloseable {
     public CloneService(CloneContext context, boolean isMember) throws IOException {
         this.donor = new CloneDonor(context);
         CloneDirectory directory = context.directory();
-        if (context.options().isEnabled()
-                && context.store().isBlank()
-                && (!isMember || directory.exists())) {
+        boolean mayBegin = context.options().isEnabled() && !isMember;
+        if (context.store().isBlank() && (mayBegin || directory.exists())) {
             directory.create();
             this.receiver = new CloneReceiver(context, completion::complete);
         } else {
@@ -150,7 +150,11 @@ public final class CloneService implements AutoCloseable {
     }
 
     private static void startThread(String name, Runnable task) {
-        Thread.ofPlatform().daemon().name(name).start(task);
+        Thread.ofPlatform()
+                .daemon()
+                .name(name)
+                .uncaughtExceptionHandler((_, bug) -> FailFastThreadGroup.onBug(bug))
+                .start(task);
     }
 
     /**

@@ -16,9 +16,7 @@ import io.sierra.storage.io.UnreachableException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,7 +37,6 @@ final class DonorSession implements AutoCloseable {
     private final CloneContext context;
     private final EventStore store;
     private final int receiver;
-    private final Map<Integer, BucketLister> listers = new HashMap<>();
     private final ByteBuffer buffer = ByteBuffer.allocate(CloneRequest.CHUNK_BYTES);
     private @Nullable BucketImage image;
     private boolean hasLogged;
@@ -164,8 +161,7 @@ final class DonorSession implements AutoCloseable {
     }
 
     private BucketImage newImage(int bucketId) throws IOException {
-        return listers.computeIfAbsent(
-                        bucketId, id -> new BucketLister(store, context.device(), id))
+        return new BucketLister(store, context.device(), bucketId)
                 .list(context.random().getAsLong());
     }
 

@@ -14,7 +14,7 @@ final class FileDownload implements AutoCloseable {
     static final int WINDOW_CHUNKS = 16;
 
     /** Bounds the dirty pages, whose flush would delay the syncs of other users of the disk. */
-    private static final long SYNC_BYTES = 2 << 20;
+    private static final long SYNC_BYTES = 8L * CloneRequest.CHUNK_BYTES;
 
     private final ImageFile file;
     private final DeviceFile target;

@@ -138,7 +138,7 @@ final class ImageDownload implements AutoCloseable {
         LOG.warn("a file of node {} is corrupt, and will be requested again: {}", donor, problem);
         failure = new CloneReply.Rejection(CloneReply.Cause.UNREADABLE, problem);
         if (file.isSegment()) {
-            calls.tell(
+            calls.sendOnce(
                     donor,
                     new CloneRequest.ReportCorruption(bucket.bucketId(), file.segmentNumber()));
         }
@@ -147,7 +147,7 @@ final class ImageDownload implements AutoCloseable {
     @Override
     public void close() throws IOException {
         pin.cancel();
-        calls.tell(donor, new CloneRequest.Release(listing.imageId()));
+        calls.sendOnce(donor, new CloneRequest.Release(listing.imageId()));
         verifier.close();
         if (current != null) {
             current.close();

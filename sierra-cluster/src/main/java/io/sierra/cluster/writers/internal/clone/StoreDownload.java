@@ -24,12 +24,6 @@ final class StoreDownload implements AutoCloseable {
     /** A donor is also given up after this many incomplete images of a bucket. */
     private static final int MAX_ATTEMPTS = 50;
 
-    /**
-     * After a longer first pass, a second pass fetches the new files, which is faster than
-     * replication.
-     */
-    private static final long LONG_PASS_MILLIS = 300_000;
-
     private static final String NO_REPLY = "no reply";
 
     private final CloneContext context;
@@ -37,12 +31,10 @@ final class StoreDownload implements AutoCloseable {
     private final Calls calls;
     private final Executor executor;
     private final DownloadMeter meter;
-    private final long startMillis;
 
     private int bucketId;
     private int attempts;
     private long bytesBeforeBucket;
-    private boolean isSecondPass;
     private long retryMillis;
     private Calls.@Nullable Call listing;
     private @Nullable ImageDownload image;
@@ -56,8 +48,7 @@ final class StoreDownload implements AutoCloseable {
         this.calls = calls;
         this.executor = executor;
         this.meter = new DownloadMeter(context, offer);
-        this.startMillis = context.now();
-        this.retryMillis = startMillis;
+        this.retryMillis = context.now();
     }
 
     int donor() {
@@ -79,11 +70,7 @@ final class StoreDownload implements AutoCloseable {
             endImage(image);
         }
         if (bucketId == source.bucketCount()) {
-            if (isSecondPass || context.now() - startMillis < LONG_PASS_MILLIS) {
-                return new CloneInstaller(source, clockState);
-            }
-            isSecondPass = true;
-            bucketId = 0;
+            return new CloneInstaller(source, clockState);
         }
         if (image == null && context.now() >= retryMillis) {
             list();
