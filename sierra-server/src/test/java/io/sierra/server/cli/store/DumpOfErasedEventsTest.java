@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -134,6 +135,44 @@ final class DumpOfErasedEventsTest {
 
         assertThat(run.out()).contains("user-1 version 0").doesNotContain("secret");
         assertThat(run.err()).isEmpty();
+    }
+
+    @Test
+    void fileOfSibling_isFilteredByTombstonesInEarlierSegments() throws IOException {
+        Path data = home.resolve("data");
+        Path sibling = home.resolve("sibling");
+        EventStore.open(data, OPTIONS).close();
+        try (Stream<Path> files = Files.walk(data)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, sibling.resolve(data.relativize(file)));
+            }
+        }
+        int fillers = 0;
+        try (EventStore store = EventStore.open(sibling, OPTIONS)) {
+            while (store.bucket(0).status().segments() < 2) {
+                store.append(KEY, event(OTHER, new byte[10_000]));
+                fillers++;
+            }
+            store.append(KEY, event(USER, "secret".getBytes(UTF_8)));
+        }
+        try (EventStore store = EventStore.open(data, OPTIONS)) {
+            for (int i = 0; i < fillers; i++) {
+                store.append(KEY, event(OTHER, new byte[0]));
+            }
+            store.append(KEY, event(USER, "secret".getBytes(UTF_8)));
+            store.erase(USER, 0, 0);
+            while (store.bucket(0).status().segments() < 2) {
+                store.append(KEY, event(OTHER, new byte[10_000]));
+            }
+        }
+        Files.copy(
+                sibling.resolve("buckets/00000/segments/0000000001/data.evts"),
+                home.resolve("copy.evts"));
+
+        CommandLineResult run =
+                CommandLineResult.of(home, "dump", "copy.evts", "--events", "--dir", "data");
+
+        assertThat(run.out()).contains("user-1 version 0").doesNotContain("secret");
     }
 
     @ParameterizedTest

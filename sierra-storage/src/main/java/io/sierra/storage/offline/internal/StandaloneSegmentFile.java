@@ -75,12 +75,22 @@ public record StandaloneSegmentFile(Path path, SegmentId id) {
         return List.of();
     }
 
-    /** Returns the store's segments from this one on, or none if it belongs to another store. */
+    /**
+     * Returns the store's segments that can have tombstones for this file, or none if the file
+     * belongs to another store. The segments of a sibling have other boundaries, so a tombstone can
+     * be in a segment with a lower number.
+     */
     public List<StandaloneSegmentFile> logIn(Path store) throws IOException {
+        List<StandaloneSegmentFile> log = segmentsIn(store, id.segmentNumber());
+        boolean isAligned = log.isEmpty() || log.getFirst().checkpoint().equals(checkpoint());
+        return isAligned ? log : segmentsIn(store, /* firstNumber= */ 0);
+    }
+
+    private List<StandaloneSegmentFile> segmentsIn(Path store, int firstNumber) throws IOException {
         List<StandaloneSegmentFile> log = new ArrayList<>();
         for (String name : list(store.resolve(SegmentId.segmentsDirectory(id.bucketId())))) {
             int number = SegmentId.numberOf(name);
-            if (number >= id.segmentNumber()) {
+            if (number >= firstNumber) {
                 Path file = store.resolve(idWithNumber(number).dataFile());
                 if (Files.exists(file) || Files.isSymbolicLink(file)) {
                     log.add(new StandaloneSegmentFile(file, idWithNumber(number)));
