@@ -134,7 +134,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has a replication lag of {{ $value }} entries"
-          description: "The node replicates more slowly than events are appended, or cannot write to its disk."
+          description: "The node replicates more slowly than events are appended, cannot write to its disk, or is refilling an empty disk. Run `sierradb cluster status` for the progress."
 
       - alert: SierraDBLeadersChange
         expr: increase(sierradb_cluster_leader_changes_total[1h]) > 10 * sum without (state) (sierradb_partitions)

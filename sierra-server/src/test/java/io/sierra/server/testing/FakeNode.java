@@ -6,6 +6,7 @@ import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeStatus;
 import io.sierra.cluster.ScrubStatus;
 import io.sierra.cluster.internal.Availability;
+import io.sierra.cluster.internal.CloneProgress;
 import io.sierra.cluster.subscription.Connectivity;
 import io.sierra.cluster.subscription.Subscriptions;
 import io.sierra.protocol.id.Partitioning;
@@ -48,6 +49,7 @@ public final class FakeNode implements Node {
     private final Subscriptions subscriptions;
     private final Map<Integer, Failure> failedPartitions = new ConcurrentHashMap<>();
     private volatile CopyMeter.Reading copyReading = CopyMeter.Reading.IDLE;
+    private volatile @Nullable CloneProgress cloneProgress;
     private volatile @Nullable Failure rejection;
     private volatile @Nullable ClusterStatus clusterStatus;
     private volatile ScrubStatus scrubStatus = ScrubStatus.OFF;
@@ -97,6 +99,15 @@ public final class FakeNode implements Node {
     @Override
     public CopyMeter.Reading copyReading() {
         return copyReading;
+    }
+
+    public void reportClone(CloneProgress progress) {
+        cloneProgress = progress;
+    }
+
+    @Override
+    public @Nullable CloneProgress cloneProgress() {
+        return cloneProgress;
     }
 
     public void reportScrub(ScrubStatus status) {

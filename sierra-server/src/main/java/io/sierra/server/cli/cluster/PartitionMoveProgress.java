@@ -3,6 +3,7 @@ package io.sierra.server.cli.cluster;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Partition;
 import io.sierra.server.info.Lag;
+import io.sierra.server.info.internal.CopyStatus;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -13,12 +14,18 @@ import java.util.Map;
  * The counts exclude the nodes in {@code unknown}, which did not respond.
  */
 record PartitionMoveProgress(long copied, long entries, List<Integer> unknown) {
-    /** Sums the progress of the moving partitions, from the log positions each node reports. */
-    static PartitionMoveProgress of(List<Partition> moving, Collection<ClusterStatus> statuses) {
+    /**
+     * Sums the progress of the moving partitions, from each node's log positions or copy status.
+     * The logs of a cloning node stay empty until the clone is installed.
+     */
+    static PartitionMoveProgress of(
+            List<Partition> moving,
+            Collection<ClusterStatus> statuses,
+            Map<Integer, CopyStatus> copies) {
         Map<Integer, ClusterStatus> byNode = new HashMap<>();
         statuses.forEach(status -> byNode.put(status.nodeIndex(), status));
         Map<Integer, Long> committed = Lag.confirmed(statuses);
-        long copied = 0;
+        Map<Integer, Long> remaining = new HashMap<>();
         long entries = 0;
         List<Integer> unknown =
                 moving.stream()
@@ -33,11 +40,15 @@ record PartitionMoveProgress(long copied, long entries, List<Integer> unknown) {
                 ClusterStatus status = byNode.get(node);
                 if (status != null) {
                     long last = status.partitions().get(partition.id()).lastIndex();
-                    copied += Math.clamp(last, 0, needed);
+                    remaining.merge(node, needed - Math.clamp(last, 0, needed), Long::sum);
                     entries += needed;
                 }
             }
         }
+        copies.forEach((node, copy) ->
+                remaining.computeIfPresent(
+                        node, (_, missing) -> Math.min(missing, copy.remainingEntries())));
+        long copied = entries - remaining.values().stream().mapToLong(Long::longValue).sum();
         return new PartitionMoveProgress(copied, entries, unknown);
     }
 

@@ -155,6 +155,7 @@ final class StatusCommand extends RemoteCommand {
         new StatusReport(
                         client.quorumsOf(statuses.getFirst()),
                         statuses,
+                        client.copies(),
                         unusedNodes,
                         client.zonesOf(statuses.getFirst()),
                         client::contactOf,

@@ -10,6 +10,7 @@ import io.sierra.server.info.ClusterHealth;
 import io.sierra.server.info.Contact;
 import io.sierra.server.info.Lag;
 import io.sierra.server.info.internal.ClusterNodes;
+import io.sierra.server.info.internal.CopyStatus;
 import io.sierra.server.info.internal.QuorumReport;
 import io.sierra.server.info.internal.ReplicaProblems;
 import java.io.PrintWriter;
@@ -48,6 +49,7 @@ final class StatusReport {
     StatusReport(
             QuorumReport quorums,
             Collection<ClusterStatus> statuses,
+            Map<Integer, CopyStatus> copies,
             UnusedNodeReport unusedNodes,
             ZoneReport zones,
             Function<Member, Contact> contacts,
@@ -56,7 +58,7 @@ final class StatusReport {
         this.status = quorums.status();
         this.health = new ClusterHealth(status);
         this.lag = Lag.of(statuses);
-        this.moveProgress = PartitionMoveProgress.of(health.toMove(), statuses);
+        this.moveProgress = PartitionMoveProgress.of(health.toMove(), statuses, copies);
         this.statuses = statuses;
         this.unusedNodes = unusedNodes;
         this.zones = zones;

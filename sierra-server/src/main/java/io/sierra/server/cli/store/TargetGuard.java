@@ -9,6 +9,7 @@ import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.backup.internal.delta.TakeoverCheck;
 import io.sierra.storage.backup.internal.targets.TargetLocation;
 import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.clone.internal.CloneDirectory;
 import io.sierra.storage.io.AtomicFile;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -33,7 +34,7 @@ final class TargetGuard {
     /** Throws if a data directory must not be backed up to the target. */
     void admit(StoreFiles store) throws IOException {
         // The store is still empty, and its id is about to change.
-        if (store.device().exists("clone")) {
+        if (store.device().exists(CloneDirectory.PATH)) {
             throw new CommandFailedException(
                     "the node is still copying the files of another node: run the backup again"
                             + " when the copy is complete (see 'sierradb cluster status')");

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Conflict;
+import io.sierra.cluster.internal.CloneProgress;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.cli.transfer.Credentials;
@@ -131,6 +132,46 @@ final class StatusCommandTest {
                 .contains("cannot finish, because the disk is full: enlarge the volume")
                 .doesNotContain("MB/s");
         assertThat(status("--json").out()).contains("copyByNode", "disk_full");
+    }
+
+    private void otherClones(CloneProgress progress) {
+        cluster.voters = List.of(0, 2);
+        cluster.leaders = cluster.voters;
+        ClusterStatusFixture joining = viewOf(1, 0);
+        joining.voters = cluster.voters;
+        joining.entriesToCopy = 100;
+        other.node.join(joining.status());
+        other.node.reportClone(progress);
+    }
+
+    @Test
+    void status_runningClone_estimatesItsProgressFromBytes() {
+        otherClones(new CloneProgress(500_000_000_000L, 2_000_000_000_000L, 100e6, ""));
+
+        assertThat(status().out())
+                .contains(
+                        "450 of 600 log entries copied",
+                        "node 1 has 150 log entries to copy: 100.0 MB/s, about 1 h 23 min left");
+        assertThat(status("--json").out()).contains("running");
+    }
+
+    @Test
+    void status_cloneWithoutDonor_showsNoProgressOrRate() {
+        otherClones(new CloneProgress(0, 0, 0, ""));
+
+        assertThat(status().out())
+                .contains(": 0 of 600 log entries copied")
+                .doesNotContain("MB/s", "no leader is sending");
+    }
+
+    @Test
+    void status_stalledClone_keepsItsProgress_andShowsTheObstacle() {
+        otherClones(new CloneProgress(1, 2, 100e6, "the clone waits for node 0: no reply"));
+
+        assertThat(status().out())
+                .contains("300 of 600 log entries copied", "the clone waits for node 0: no reply")
+                .doesNotContain("MB/s");
+        assertThat(status("--json").out()).contains("no_progress");
     }
 
     private static TestServer withPassword() throws IOException {
