@@ -15,6 +15,8 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGeneratorFactory;
@@ -58,6 +60,9 @@ public final class MembershipSimulation {
         } else {
             members.addAll(formCluster(nodeCount, MAIN));
         }
+        if (nodeCount == 3) {
+            interruptCloneOfFounder();
+        }
         for (int episodes = site.random().nextInt(1, 4); episodes > 0; episodes--) {
             int kind = site.random().nextInt(6);
             site.note("-- episode %d", kind);
@@ -96,6 +101,44 @@ public final class MembershipSimulation {
         awaitReplication(members);
         kill(foreign);
         site.pass(SETTLE / 2);
+    }
+
+    /**
+     * Node 0 loses its disk, and its clone is interrupted at any stage. A node 0 with data but
+     * without a cluster id would found a second cluster.
+     */
+    private void interruptCloneOfFounder() throws IOException {
+        site.note("-- node 0 clones");
+        requireServing();
+        members.forEach(member -> member.node().sealSegment());
+        await(() -> members.stream().allMatch(member -> member.node().hasSealedSegment()));
+        SimulatedMachine founder = members.getFirst();
+        UUID cluster = founder.clusterId();
+        var _ = founder.swapDisk(new MemoryDevice());
+        for (int left = site.random().nextInt(1, 6); left > 0; left--) {
+            founder.start();
+            if (isOneIn(2)) {
+                await(() ->
+                        founder.installedClones > 0
+                                || founder.node().writers.cloning().mayHoldFiles());
+            }
+            pause(400 * MILLI);
+            founder.network = isOneIn(2) ? APART : MAIN;
+            founder.restart();
+            pause(founder.network == APART ? 6 * SECOND : 200 * MILLI);
+            UUID stored = founder.clusterId();
+            require(
+                    stored == null ? founder.installedClones == 0 : stored.equals(cluster),
+                    "%s has the cluster id %s",
+                    founder,
+                    String.valueOf(stored));
+            founder.network = MAIN;
+        }
+        awaitReplication(members);
+        require(founder.installedClones == 1, "%s has not installed exactly one clone", founder);
+        require(Objects.equals(cluster, founder.clusterId()), "%s is in another cluster", founder);
+        site.pass(SETTLE);
+        requireServing();
     }
 
     /** A machine fails or is cut off, is replaced, and returns at any stage of the replacement. */

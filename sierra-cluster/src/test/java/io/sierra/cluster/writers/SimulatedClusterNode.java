@@ -18,9 +18,11 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.ManuallySteppedReplica;
+import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.deadline.internal.DeadlineOptions;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -96,7 +98,7 @@ final class SimulatedClusterNode {
                         _ -> {},
                         DeadlineOptions.DEFAULT.withEnabled(false).withClock(clock),
                         /* zone= */ "",
-                        CloneOptions.OFF,
+                        new CloneOptions(true, _ -> null),
                         new NodeRuntime(
                                 new VirtualThread(),
                                 this::keep,
@@ -104,8 +106,30 @@ final class SimulatedClusterNode {
                                 clock,
                                 site::random));
         every(20 * MILLI, this::wake);
+        every(20 * MILLI, this::stepClone);
         every(100 * MILLI, transport::review);
         every(100 * MILLI, () -> store.step(site.random()));
+    }
+
+    private void stepClone() {
+        writers.cloning().step();
+        if (writers.cloning().completion().isDone()) {
+            try {
+                machine.install(writers.cloning().completion().resultNow(), store.store());
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+
+    /** Ends the open segment, because only a store with a sealed segment is cloned. */
+    void sealSegment() {
+        BucketStore bucket = store.store().bucket(0);
+        bucket.endSegmentSoon(bucket.segments() - 1);
+    }
+
+    boolean hasSealedSegment() {
+        return store.store().bucket(0).segments() > 1;
     }
 
     private FailFastThreadGroup keep(List<ReplicaAgent> created) {
@@ -203,6 +227,7 @@ final class SimulatedClusterNode {
     /** Releases the resources of a process whose machine has lost power. */
     void discard() {
         isDown = true;
+        writers.cloning().close();
         transport.close();
         remote.close();
         try {

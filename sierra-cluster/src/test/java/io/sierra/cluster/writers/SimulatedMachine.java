@@ -2,13 +2,17 @@ package io.sierra.cluster.writers;
 
 import static io.sierra.cluster.writers.SimulatedSite.SECOND;
 
+import io.sierra.cluster.membership.Identity;
+import io.sierra.storage.EventStore;
 import io.sierra.storage.ManuallySteppedReplica;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.clone.internal.CloneInstaller;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Objects;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** A disk, a network address and the settings of a node. Several machines may have one index. */
@@ -23,6 +27,8 @@ final class SimulatedMachine {
 
     /** A machine that cannot be reached even in the same network. */
     @Nullable SimulatedMachine unreachable;
+
+    int installedClones;
 
     private final SimulatedSite site;
     private MemoryDevice disk = new MemoryDevice();
@@ -81,6 +87,20 @@ final class SimulatedMachine {
         kill();
         site.pass(site.random().nextLong(SECOND / 5, 2 * SECOND));
         start();
+    }
+
+    /** Installs a complete clone, and starts the next process immediately. */
+    void install(CloneInstaller installer, EventStore store) throws IOException {
+        site.note("%s installs a clone", this);
+        installer.closeAndInstall(store, disk);
+        installedClones++;
+        kill();
+        start();
+    }
+
+    /** Returns the stored cluster id, or null if the machine has joined no cluster. */
+    @Nullable UUID clusterId() throws IOException {
+        return Identity.read(disk).clusterId();
     }
 
     MemoryDevice snapshot() {
