@@ -1,0 +1,153 @@
+package io.sierra.cluster.writers.internal.clone;
+
+import static io.sierra.cluster.writers.internal.clone.CloneCluster.segmentPath;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.sierra.cluster.internal.CloneOptions;
+import io.sierra.cluster.membership.Protocol;
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.internal.BulkWriteRule;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.repair.RepairPlan;
+import io.sierra.storage.repair.RepairPlanner;
+import io.sierra.storage.repair.RepairRun;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
+
+final class CloneFallbackTest {
+    private final CloneCluster cluster = new CloneCluster();
+    private final CloneNode donor;
+    private final CloneNode receiver;
+
+    CloneFallbackTest() throws IOException {
+        donor = cluster.addDonor(/* sealedSegments= */ 4);
+        receiver = cluster.addReceiver();
+    }
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    @Test
+    void donorWithAnOlderProtocol_isNeverAsked() throws IOException {
+        donor.protocol = Protocol.WITH_HEALING - 1;
+
+        assertFallsBack("release before 0.9.0");
+        assertThat(cluster.replyBytes).isZero();
+    }
+
+    @Test
+    void moreNodesThanReplicas() throws IOException {
+        receiver.share = ClusterView.Share.SOME;
+
+        assertFallsBack("more nodes than replicas");
+    }
+
+    @Test
+    void donorWithoutASealedSegment_endsTheSearchImmediately() throws IOException {
+        donor.isReachable = false;
+        cluster.addDonor(/* sealedSegments= */ 0);
+
+        assertFallsBack("no sealed segment");
+        assertThat(cluster.nowMillis()).isLessThan(100);
+    }
+
+    @Test
+    void donorThatIsNotAVoter() throws IOException {
+        donor.standing = ClusterView.Standing.INCOMPLETE;
+
+        assertFallsBack("not a voter of every partition");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void tooLittleDiskSpace(boolean hasBegun) throws IOException {
+        if (hasBegun) {
+            cluster.runUntilRequested(receiver, 2);
+        }
+        receiver.disk.setUsableBytes(BulkWriteRule.RESERVED_BYTES);
+
+        assertFallsBack("do not fit");
+    }
+
+    @Test
+    void forbiddenBucketCount() throws IOException {
+        receiver.options = new CloneOptions(true, count -> "bucket count " + count);
+        receiver.restart();
+
+        assertFallsBack("node 0: bucket count 1");
+    }
+
+    @Test
+    void donorWithAnAcceptedLoss() throws IOException {
+        MemoryDevice disk = donor.disk.copy();
+        disk.flipBits(segmentPath(1), CloneCluster.PAYLOAD_BYTES, 1);
+        Instant now = Instant.parse("2027-01-01T00:00:00Z");
+        try (StoreFiles files = StoreFiles.open(disk)) {
+            RepairPlan plan =
+                    RepairPlanner.plan(files, Optional.empty(), Optional.of(now), _ -> {});
+            var _ = RepairRun.carryOut(files, plan, now, _ -> {});
+        }
+        donor.restartOn(disk);
+
+        assertFallsBack("accepted loss");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 30000", "false, 600000"})
+    void silentDonor_timesOut(boolean hasLeader, long timeoutMillis) throws IOException {
+        cluster.hasLeader = hasLeader;
+        cluster.runUntilRequested(receiver, 2);
+        donor.isReachable = false;
+
+        assertFallsBack("node 0: no reply");
+        assertThat(cluster.nowMillis()).isBetween(timeoutMillis, timeoutMillis + 1_000);
+    }
+
+    @Test
+    void restartWithCloningDisabled_deletesTheReceivedFiles() throws IOException {
+        cluster.runUntilRequested(receiver, 2);
+
+        receiver.options = CloneOptions.OFF;
+        receiver.restart();
+
+        receiver.assertHasFallenBack();
+    }
+
+    /** Requires the reason in the log, and that the decision survives a power loss. */
+    private void assertFallsBack(String reason) throws IOException {
+        Logger logger = (Logger) LoggerFactory.getLogger(CloneReceiver.class);
+        Level level = logger.getLevel();
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.list = new CopyOnWriteArrayList<>();
+        lines.start();
+        logger.addAppender(lines);
+        logger.setLevel(Level.INFO);
+        try {
+            cluster.runUntil(receiver::hasEnded);
+        } finally {
+            logger.detachAppender(lines);
+            logger.setLevel(level);
+        }
+        assertThat(lines.list)
+                .anySatisfy(line ->
+                        assertThat(line.getFormattedMessage())
+                                .contains("instead of cloning", reason));
+        receiver.assertHasFallenBack();
+        receiver.restartOn(receiver.disk.crashLosingAllUnsynced());
+        receiver.assertHasFallenBack();
+    }
+}

@@ -1,0 +1,60 @@
+package io.sierra.cluster.writers.internal.clone;
+
+import io.sierra.storage.io.DiskFaultInjector;
+import io.sierra.storage.io.MemoryDevice;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+
+/** A failure at one file operation, and the disk that the next process finds. */
+record FileFault(
+        String name, Consumer<DiskFaultInjector> arm, UnaryOperator<MemoryDevice> aftermath) {
+    /**
+     * Runs the work once, and returns an I/O error, a kill and two power losses for its operations.
+     */
+    static List<FileFault> allOf(DiskFaultInjector disk, DiskFaultInjector.Action work)
+            throws IOException {
+        DiskFaultInjector.Operation[] kinds = DiskFaultInjector.Operation.values();
+        long[] before = Arrays.stream(kinds).mapToLong(disk::count).toArray();
+        long start = disk.count();
+        work.run();
+
+        List<FileFault> faults = new ArrayList<>();
+        for (int i = 0; i < kinds.length; i++) {
+            for (long nth = 1; nth <= disk.count(kinds[i]) - before[i]; nth++) {
+                faults.add(error(kinds[i], nth));
+            }
+        }
+        for (int point : disk.crashPoints()) {
+            if (point >= start) {
+                faults.addAll(crashesAfter(point - start));
+            }
+        }
+        return faults;
+    }
+
+    private static FileFault error(DiskFaultInjector.Operation kind, long nth) {
+        return new FileFault(
+                "error at %s %d".formatted(kind, nth),
+                disk -> disk.failOnce(kind, nth),
+                UnaryOperator.identity());
+    }
+
+    private static List<FileFault> crashesAfter(long operations) {
+        Consumer<DiskFaultInjector> crash = disk -> disk.crashAfter(operations);
+        return List.of(
+                new FileFault("kill after " + operations, crash, UnaryOperator.identity()),
+                new FileFault(
+                        "power loss after " + operations,
+                        crash,
+                        MemoryDevice::crashLosingAllUnsynced),
+                new FileFault(
+                        "torn power loss after " + operations,
+                        crash,
+                        disk -> disk.crash(new SplittableRandom(operations))));
+    }
+}

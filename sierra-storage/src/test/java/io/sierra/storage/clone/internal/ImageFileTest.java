@@ -1,0 +1,41 @@
+package io.sierra.storage.clone.internal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class ImageFileTest {
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "../x",
+                "../erased.json",
+                "/erased.json",
+                "erased.json\n",
+                "catalogue/0/../../x.cidx",
+                "segments/0000000000/../../../../meta.json",
+                "segments/0000000000/data.evts.tmp",
+                "healing.json"
+            })
+    void nameOutsideTheLayout_isRejected(String name) {
+        assertThatIllegalArgumentException().isThrownBy(() -> new ImageFile(name, 1, 1, false));
+    }
+
+    @Test
+    void negativeLength_isRejected() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> new ImageFile("erased.json", 1, -1, false));
+    }
+
+    @Test
+    void onlyTheDataFile_isASegment() {
+        assertThat(new ImageFile("segments/0000000007/data.evts", 1, 1, false).segmentNumber())
+                .isEqualTo(7);
+        assertThat(new ImageFile("segments/0000000007/index.eidx", 1, 1, false).isSegment())
+                .isFalse();
+    }
+}
