@@ -161,7 +161,7 @@ final class ClusterFaultScenarios {
                         });
     }
 
-    /** Kills a node and deletes its data, so that it must replicate everything from its peers. */
+    /** Kills a node and deletes its data, so that it must clone files or copy the logs. */
     static void wipe(ScenarioContext run) throws IOException, InterruptedException {
         new ClusterFaultScenarios(run)
                 .repeat(
@@ -174,6 +174,9 @@ final class ClusterFaultScenarios {
                                     cluster.nodes().get(run.random().nextInt(run.nodes()));
                             node.kill();
                             DirectoryTreeUtils.delete(node.data());
+                            node.set(
+                                    "SIERRA_CLUSTER_CLONE",
+                                    Boolean.toString(run.random().nextBoolean()));
                             pause(run.random(), MAX_PAUSE_MILLIS);
                             cluster.start();
                             cluster.awaitMembers();

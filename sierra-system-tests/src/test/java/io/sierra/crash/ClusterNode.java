@@ -54,6 +54,11 @@ final class ClusterNode implements AutoCloseable {
         settingsOfProgram = more;
     }
 
+    /** Sets an environment variable for later starts. */
+    void set(String name, String value) {
+        settings.put(name, value);
+    }
+
     int index() {
         return index;
     }

@@ -1,5 +1,6 @@
 package io.sierra.crash;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,5 +26,18 @@ final class DirectoryTreeUtils {
         try (Stream<Path> paths = Files.walk(directory)) {
             return paths.sorted(Comparator.naturalOrder()).toList();
         }
+    }
+
+    /** Lists the files below a directory that a running server may change meanwhile. */
+    static List<Path> filesIn(Path directory) {
+        File[] children = directory.toFile().listFiles();
+        if (children == null) {
+            return List.of();
+        }
+        return Stream.of(children)
+                .map(File::toPath)
+                .flatMap(child ->
+                        Files.isRegularFile(child) ? Stream.of(child) : filesIn(child).stream())
+                .toList();
     }
 }

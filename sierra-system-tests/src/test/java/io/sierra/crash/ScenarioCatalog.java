@@ -82,6 +82,10 @@ final class ScenarioCatalog {
                             "a node of a cluster starts again with an empty disk",
                             ClusterFaultScenarios::wipe),
                     Scenario.of(
+                            "clone",
+                            "each of three disks is replaced by a clone, under load and with TLS",
+                            CloneScenario::run),
+                    Scenario.of(
                             "healing",
                             "a random node loses a sector every minute, under appends and feeds",
                             HealingScenario::run),

@@ -103,6 +103,8 @@ final class VolumeRecoveryScenario implements AutoCloseable {
             }
             Map<String, String> inCluster = ClusterUnderTest.settingsOf(places);
             inCluster.putAll(settings);
+            // The other two nodes must free space while they copy the logs.
+            inCluster.put("SIERRA_CLUSTER_CLONE", Boolean.toString(index == PLAIN));
             MountedFileSystem volume =
                     MountedFileSystem.tmpfs(places.get(index).data(), VOLUME_MEGABYTES);
             NodeLocation place = places.get(index).withData(volume.point().resolve("data"));
