@@ -22,7 +22,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
@@ -107,14 +106,16 @@ final class CloneFallbackTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, 30000", "false, 600000"})
-    void silentDonor_timesOut(boolean hasLeader, long timeoutMillis) throws IOException {
-        cluster.hasLeader = hasLeader;
+    @ValueSource(longs = {0, 650_000})
+    void silentDonor_timesOutOnlyWithALeader(long leaderlessMillis) throws IOException {
+        cluster.hasLeader = false;
         cluster.runUntilRequested(receiver, 2);
         donor.isReachable = false;
+        cluster.pass(leaderlessMillis);
+        cluster.hasLeader = true;
 
         assertFallsBack("node 0: no reply");
-        assertThat(cluster.nowMillis()).isBetween(timeoutMillis, timeoutMillis + 1_000);
+        assertThat(cluster.nowMillis() - leaderlessMillis).isBetween(30_000L, 31_000L);
     }
 
     @Test
@@ -124,7 +125,7 @@ final class CloneFallbackTest {
         receiver.options = CloneOptions.OFF;
         receiver.restart();
 
-        receiver.assertHasFallenBack();
+        assertFallsBack("cluster.clone is false");
     }
 
     /** Requires the reason in the log, and that the decision survives a power loss. */

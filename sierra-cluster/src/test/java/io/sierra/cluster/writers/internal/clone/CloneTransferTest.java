@@ -157,12 +157,18 @@ final class CloneTransferTest {
         assertThat(receiver.disk.linkTarget(segmentPath(0))).isEmpty();
     }
 
-    @Test
-    void compressedSegments_waitForTheFeature_andStayCompressed() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void compressedSegments_waitForTheFeature_andStayCompressed(boolean isCold) throws IOException {
         donor.data.store().setSegmentCodec(SegmentCodec.ZSTD);
         donor.data.fill(3, /* payloadBytes= */ 20_000);
         for (int steps = 0; donor.data.store().compressNextSegment(); steps++) {
             assertThat(steps).isLessThan(20);
+        }
+        if (isCold) {
+            donor.disk.mount("/cold", new MemoryDevice());
+            donor.data.archiveTo("/cold");
+            assertThat(donor.disk.linkTarget(segmentPath(4))).isPresent();
         }
         cluster.pass(5_000);
         assertThat(receiver.fetched).isEmpty();
