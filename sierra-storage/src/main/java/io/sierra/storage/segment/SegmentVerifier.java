@@ -25,7 +25,30 @@ public final class SegmentVerifier {
             throws IOException {
         List<String> damages = new ArrayList<>();
         checkHeader(device, path, segment, name).ifPresent(damages::add);
-        FrameSearch search = new FrameSearch(segment, name, new FileWindow(open(device, path)));
+        checkFrames(
+                new FrameSearch(segment, name, new FileWindow(open(device, path))),
+                lengthBytes,
+                damages);
+        return damages;
+    }
+
+    /**
+     * Like {@link #verify}, for a segment at its usual path. Bypasses the page cache if possible.
+     */
+    public static List<String> verifyOnDisk(Device device, SegmentId segment, long lengthBytes)
+            throws IOException {
+        String path = segment.dataFile();
+        List<String> damages = new ArrayList<>();
+        checkHeader(device, path, segment, path).ifPresent(damages::add);
+        checkFrames(
+                new FrameSearch(segment, path, new FileWindow(device.openUncachedForReading(path))),
+                lengthBytes,
+                damages);
+        return damages;
+    }
+
+    private static void checkFrames(FrameSearch search, long lengthBytes, List<String> damages)
+            throws IOException {
         try (FrameWalk frames = FrameWalk.upTo(search, lengthBytes)) {
             while (damages.size() < MAX_REPORTED_PROBLEMS && frames.next()) {
                 DamagedRange damage = frames.damage();
@@ -34,7 +57,6 @@ public final class SegmentVerifier {
                 }
             }
         }
-        return damages;
     }
 
     /** Opens a segment file that may be packed even though it has a temporary name. */

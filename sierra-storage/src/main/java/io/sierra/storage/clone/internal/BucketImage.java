@@ -4,6 +4,7 @@ import io.sierra.storage.bucket.HealableBucket;
 import io.sierra.storage.healing.internal.StoreHealer;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.FileWindow;
 import io.sierra.storage.segment.SegmentHeader;
 import java.io.EOFException;
 import java.io.IOException;
@@ -34,7 +35,10 @@ public final class BucketImage implements AutoCloseable {
     private final StoreHealer healer;
 
     /** The open files, by position in {@link #files}. */
-    private final NavigableMap<Integer, DeviceFile> pinned = new TreeMap<>();
+    private final NavigableMap<Integer, OpenFile> pinned = new TreeMap<>();
+
+    /** A file, and a window over its stored bytes, which takes memory only once it is read. */
+    private record OpenFile(DeviceFile file, FileWindow window) {}
 
     BucketImage(long id, HealableBucket bucket, List<ImageFile> files, StoreHealer healer) {
         this.id = id;
@@ -55,8 +59,14 @@ public final class BucketImage implements AutoCloseable {
 
     void pinOpenSegment() throws IOException {
         if (!files.isEmpty() && files.getLast().isOpenSegment()) {
-            pinned.put(files.size() - 1, device.openForReading(pathOf(files.size() - 1)));
+            pinned.put(files.size() - 1, openUncached(files.size() - 1));
         }
+    }
+
+    /** Bypasses the page cache, which holds the data of the donor's own clients. */
+    private OpenFile openUncached(int position) throws IOException {
+        DeviceFile file = device.openUncachedForReading(pathOf(position));
+        return new OpenFile(file, new FileWindow(file.stored()));
     }
 
     /**
@@ -84,36 +94,44 @@ public final class BucketImage implements AutoCloseable {
     }
 
     /**
-     * Fills the buffer with stored bytes, and releases the files before this one.
+     * Reads stored bytes, and releases the files before this one.
      *
-     * @return false if the listed version of the file no longer exists
+     * @return a buffer that is valid until the next call; null if the listed version of the file no
+     *     longer exists
      */
-    public boolean read(int position, long fileOffset, ByteBuffer target) throws IOException {
+    public @Nullable ByteBuffer read(int position, long fileOffset, int lengthBytes)
+            throws IOException {
         release(pinned.headMap(position));
         if (position < files.size() - 1 && !bucket.hasSpace(bucket.files().segmentSizeBytes())) {
             release(pinned.subMap(position + 1, files.size() - 1)); // appends need the space
         }
         try {
-            DeviceFile file = open(position);
-            if (file == null) {
-                return false;
-            }
-            file.stored().read(target, fileOffset);
-            if (target.hasRemaining()) {
-                throw new EOFException(file.name() + " is truncated");
-            }
-            return true;
+            OpenFile open = open(position);
+            return open == null ? null : read(open, fileOffset, lengthBytes);
         } catch (IOException e) {
             if (files.get(position).isOpenSegment() || isCurrent(position)) {
                 throw e;
             }
-            return false; // on a network file system, even an open file can be deleted
+            return null; // on a network file system, even an open file can be deleted
         }
     }
 
-    private @Nullable DeviceFile open(int position) throws IOException {
+    private static ByteBuffer read(OpenFile open, long fileOffset, int lengthBytes)
+            throws IOException {
+        FileWindow window = open.window;
+        if (!window.cover(fileOffset, lengthBytes)) {
+            throw new EOFException(open.file.name() + " is truncated");
+        }
+        String problem = window.problemIn(fileOffset, fileOffset + lengthBytes);
+        if (problem != null) {
+            throw new IOException(problem);
+        }
+        return window.bytes().asSlice(fileOffset - window.start(), lengthBytes).asByteBuffer();
+    }
+
+    private @Nullable OpenFile open(int position) throws IOException {
         if (!pinned.containsKey(position)) {
-            pinned.put(position, device.openForReading(pathOf(position)));
+            pinned.put(position, openUncached(position));
             boolean isListedVersion = false;
             try {
                 isListedVersion = isCurrent(position);
@@ -160,12 +178,12 @@ public final class BucketImage implements AutoCloseable {
         return files.get(position).pathIn(bucket.store().bucketId());
     }
 
-    private static void release(Map<Integer, DeviceFile> open) {
-        for (DeviceFile file : open.values()) {
-            try {
-                file.close();
+    private static void release(Map<Integer, OpenFile> open) {
+        for (OpenFile each : open.values()) {
+            try (DeviceFile _ = each.file) {
+                each.window.close();
             } catch (IOException e) {
-                LOG.debug("cannot close {}", file.name(), e);
+                LOG.debug("cannot close {}", each.file.name(), e);
             }
         }
         open.clear();

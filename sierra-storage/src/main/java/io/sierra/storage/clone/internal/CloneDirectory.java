@@ -6,8 +6,10 @@ import io.sierra.storage.bucket.internal.BucketSwap;
 import io.sierra.storage.internal.RedirectedDevice;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,6 +92,17 @@ public record CloneDirectory(Device device) {
      * bucket.
      */
     private Device contents() {
-        return new RedirectedDevice(device, path -> path.isEmpty() ? PATH : PATH + "/" + path);
+        UnaryOperator<String> physical = path -> path.isEmpty() ? PATH : PATH + "/" + path;
+        return new RedirectedDevice(device, physical) {
+            @Override
+            public DeviceFile createUncached(String path) throws IOException {
+                return device().createUncached(physical.apply(path));
+            }
+
+            @Override
+            public DeviceFile openUncachedForReading(String path) throws IOException {
+                return device().openUncachedForReading(physical.apply(path));
+            }
+        };
     }
 }

@@ -111,14 +111,15 @@ public final class ReceivedBucket {
     }
 
     /**
-     * Creates an empty file, which the caller fills, syncs, closes and passes to {@link #accept}.
+     * Creates an empty file, which the caller fills, finishes, closes and passes to {@link
+     * #accept}.
      */
-    public DeviceFile create(ImageFile file) throws IOException {
+    public ReceivedFile create(ImageFile file) throws IOException {
         String path = file.pathIn(bucketId);
         if (!device.exists(DevicePath.parent(path))) {
             device.createDirectories(DevicePath.parent(path));
         }
-        return device.create(path);
+        return new ReceivedFile(device.createUncached(path), file.lengthBytes());
     }
 
     /**
@@ -150,7 +151,7 @@ public final class ReceivedBucket {
         if (file.isSegment()) {
             SegmentId segment =
                     new SegmentId(bucketId, file.segmentNumber(), SegmentId.saltOf(storeId));
-            return SegmentVerifier.verify(device, path, segment, path, dataEnd).stream()
+            return SegmentVerifier.verifyOnDisk(device, segment, dataEnd).stream()
                     .findFirst()
                     .orElse(null);
         }

@@ -37,7 +37,6 @@ final class DonorSession implements AutoCloseable {
     private final CloneContext context;
     private final EventStore store;
     private final int receiver;
-    private final ByteBuffer buffer = ByteBuffer.allocate(CloneRequest.CHUNK_BYTES);
     private @Nullable BucketImage image;
     private boolean hasLogged;
 
@@ -141,9 +140,14 @@ final class DonorSession implements AutoCloseable {
 
     private CloneReply list(int bucketId) throws IOException {
         close();
+        Rejection rejection = disqualification();
+        if (rejection != null) {
+            return rejection;
+        }
         BucketImage listed = newImage(bucketId);
         image = listed;
-        Rejection rejection = disqualification(); // after the listing, to cover all of its contents
+        rejection =
+                disqualification(); // again, because the listing may include a newly received loss
         if (rejection != null) {
             close();
             return rejection;
@@ -184,17 +188,18 @@ final class DonorSession implements AutoCloseable {
             return UNKNOWN_IMAGE;
         }
         ImageFile file = image.files().get(request.position());
-        buffer.clear()
-                .limit(Math.clamp(file.lengthBytes() - request.fileOffset(), 0, buffer.capacity()));
+        int lengthBytes =
+                Math.clamp(file.lengthBytes() - request.fileOffset(), 0, CloneRequest.CHUNK_BYTES);
         try {
-            if (!image.read(request.position(), request.fileOffset(), buffer)) {
+            ByteBuffer bytes = image.read(request.position(), request.fileOffset(), lengthBytes);
+            if (bytes == null) {
                 return new Rejection(Cause.REPLACED, file.name() + " was replaced");
             }
             boolean beginsSegment = file.isSegment() && request.fileOffset() == 0;
             if (beginsSegment && image.hasAcceptedLoss(file)) {
                 return acceptedLoss();
             }
-            return new CloneReply.Chunk(beginsSegment ? image.dataEndOf(file) : 0, buffer.flip());
+            return new CloneReply.Chunk(beginsSegment ? image.dataEndOf(file) : 0, bytes);
         } catch (UnreachableException e) {
             throw e; // an outage of cold storage is not corruption
         } catch (IOException e) {

@@ -1,7 +1,7 @@
 package io.sierra.cluster.writers.internal.clone;
 
 import io.sierra.storage.clone.internal.ImageFile;
-import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.clone.internal.ReceivedFile;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -13,11 +13,8 @@ import org.jspecify.annotations.Nullable;
 final class FileDownload implements AutoCloseable {
     static final int WINDOW_CHUNKS = 16;
 
-    /** Bounds the dirty pages, whose flush would delay the syncs of other users of the disk. */
-    private static final long SYNC_BYTES = 8L * CloneRequest.CHUNK_BYTES;
-
     private final ImageFile file;
-    private final DeviceFile target;
+    private final ReceivedFile target;
     private final LongFunction<Calls.Call> read;
     private final LongConsumer onWritten;
     private final Deque<Calls.Call> window = new ArrayDeque<>();
@@ -29,7 +26,7 @@ final class FileDownload implements AutoCloseable {
     /** Takes ownership of {@code target}. {@code read} requests the chunk at an offset. */
     FileDownload(
             ImageFile file,
-            DeviceFile target,
+            ReceivedFile target,
             LongFunction<Calls.Call> read,
             LongConsumer onWritten) {
         this.file = file;
@@ -56,7 +53,7 @@ final class FileDownload implements AutoCloseable {
             window.removeFirst();
             write((CloneReply.Chunk) reply);
         }
-        target.sync();
+        target.finish();
         return true;
     }
 
@@ -70,11 +67,8 @@ final class FileDownload implements AutoCloseable {
         if (writtenBytes == 0) {
             dataEnd = chunk.dataEnd();
         }
-        target.write(chunk.bytes(), writtenBytes);
+        target.append(chunk.bytes());
         writtenBytes += expected;
-        if (writtenBytes % SYNC_BYTES == 0) {
-            target.sync();
-        }
         onWritten.accept(expected);
     }
 

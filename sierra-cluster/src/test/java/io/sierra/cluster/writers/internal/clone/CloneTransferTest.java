@@ -78,6 +78,20 @@ final class CloneTransferTest {
         assertSecretIsCompacted();
     }
 
+    @Test
+    void donorWhoseDiskFillsUp_releasesItsPins() throws IOException {
+        cluster.runUntilRequested(receiver, 1);
+        donor.device.faults().setUsableBytes(0);
+        cluster.runUntilRequested(receiver, 2);
+        donor.device.faults().heal();
+
+        donor.data.fill(3, CloneCluster.PAYLOAD_BYTES);
+        cluster.finish(receiver);
+
+        receiver.assertIsCloneOf(donor);
+        assertThat(cluster.listings).hasSize(2);
+    }
+
     /** An erased.json that is newer than a segment would leave the secret readable. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
