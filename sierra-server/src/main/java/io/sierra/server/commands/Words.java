@@ -20,6 +20,7 @@ import io.sierra.server.text.UnsignedNumber;
 import io.sierra.server.text.Utf8;
 import io.sierra.server.text.UuidParser;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
@@ -59,6 +60,11 @@ public final class Words {
     private final KeyRule keyRule;
     private int position = 1;
     private long number;
+
+    /**
+     * The previous stream id, which a transaction usually repeats. Its hash is computed only once.
+     */
+    private @Nullable StreamId lastStreamId;
 
     Words(CommandSpec command, Arguments request, WordOptions options) {
         this.command = command;
@@ -255,6 +261,12 @@ public final class Words {
 
     /** Consumes a required stream id, which errors describe as {@code expected}. */
     public StreamId takeStreamId(String expected) {
+        if (lastStreamId != null
+                && isText()
+                && Arrays.equals(request.bytes(position), lastStreamId.utf8())) {
+            position++;
+            return lastStreamId;
+        }
         if (!isUtf8()) {
             throw unexpected(expected);
         }
@@ -264,7 +276,8 @@ public final class Words {
             throw invalidArgument(problem);
         }
         position++;
-        return StreamId.ofUtf8(utf8);
+        lastStreamId = StreamId.ofUtf8(utf8);
+        return lastStreamId;
     }
 
     public byte[] takeEventName() {

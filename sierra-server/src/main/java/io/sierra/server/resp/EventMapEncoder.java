@@ -6,6 +6,7 @@ import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.storage.read.EventView;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 
 /**
  * Encodes an event as the 11-entry map (12 if erased) of EGET, scans and subscriptions. The
@@ -35,6 +36,8 @@ final class EventMapEncoder {
     private final byte[] beforeMetadata;
     private final byte[] beforePayload;
     private final byte[] beforeErasedName;
+    private final byte[] beforeAppendedId;
+    private final byte[] beforeSimpleStreamId;
 
     private EventMapEncoder(RespVersion version) {
         boolean resp3 = version == RespVersion.RESP3;
@@ -55,6 +58,8 @@ final class EventMapEncoder {
         beforeMetadata = ascii(end + key("metadata", resp3) + '$');
         beforePayload = ascii(end + key("payload", resp3) + '$');
         beforeErasedName = ascii(key("erased", resp3) + '$');
+        beforeAppendedId = ascii((resp3 ? "%4" : "*8") + eventId);
+        beforeSimpleStreamId = ascii(end + key("stream_id", resp3) + '+');
     }
 
     static EventMapEncoder of(RespVersion version) {
@@ -95,6 +100,30 @@ final class EventMapEncoder {
         out.put(beforePartitionSequence).decimal(result.firstPartitionSequence());
         out.put(beforeStreamVersion).decimal(event.streamVersion());
         out.put(beforeTimestamp).decimal(event.timestampMillis()).lineEnd();
+        writer.bytes(out);
+    }
+
+    /**
+     * Writes the four-entry map of each event of a transaction, with names as in {@link
+     * RespWriter#name}.
+     */
+    void writeAppended(List<AppendedEvent> events, RespWriter writer) {
+        AsciiArray out = AsciiArray.ofThread();
+        for (AppendedEvent event : events) {
+            EventId id = event.id();
+            byte[] stream = event.streamId().utf8();
+            out.put(beforeAppendedId).uuid(id.mostSignificantBits(), id.leastSignificantBits());
+            if (writer.version() == RespVersion.RESP3 && RespWriter.isSafeAsSimple(stream)) {
+                out.put(beforeSimpleStreamId);
+            } else {
+                out.put(beforeStreamId).decimal(stream.length).lineEnd();
+            }
+            out.put(stream).put(beforeStreamVersion).decimal(event.streamVersion());
+            out.put(beforeTimestamp).decimal(event.timestampMillis()).lineEnd();
+            if (out.lengthBytes() >= 2 * SMALL_BYTES) {
+                writer.bytes(out);
+            }
+        }
         writer.bytes(out);
     }
 

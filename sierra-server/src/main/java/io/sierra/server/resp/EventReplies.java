@@ -2,10 +2,8 @@ package io.sierra.server.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.sierra.protocol.command.Command;
-import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.AppendResult.Appended;
-import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.StoredBytes;
@@ -86,15 +84,7 @@ public final class EventReplies {
         entry(LAST_PARTITION_SEQUENCE, result.firstPartitionSequence() + count - 1, writer);
         writer.key(EVENTS);
         writer.arrayHeader(count);
-        for (AppendedEvent event : result.events()) {
-            writer.mapHeader(4);
-            writer.key(EVENT_ID);
-            writeId(event.id(), writer);
-            writer.key(STREAM_ID);
-            writer.name(event.streamId().utf8());
-            entry(STREAM_VERSION, event.streamVersion(), writer);
-            entry(TIMESTAMP, event.timestampMillis(), writer);
-        }
+        EventMapEncoder.of(writer.version()).writeAppended(result.events(), writer);
     }
 
     /** Writes an event as the map that EGET, scans and subscriptions return. */
@@ -214,10 +204,6 @@ public final class EventReplies {
     private static void entry(ReplyKey key, long value, RespWriter writer) {
         writer.key(key);
         writer.integer(value);
-    }
-
-    private static void writeId(EventId id, RespWriter writer) {
-        writer.uuid(id.mostSignificantBits(), id.leastSignificantBits());
     }
 
     private static void writeKey(Appended result, RespWriter writer) {

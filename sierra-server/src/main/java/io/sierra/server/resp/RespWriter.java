@@ -318,7 +318,7 @@ public final class RespWriter {
         out.writeShort(CRLF);
     }
 
-    private static boolean isSafeAsSimple(byte[] utf8) {
+    static boolean isSafeAsSimple(byte[] utf8) {
         for (byte b : utf8) {
             if (b == '\r' || b == '\n') {
                 return false;

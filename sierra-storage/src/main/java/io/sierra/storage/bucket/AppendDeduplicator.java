@@ -60,9 +60,10 @@ final class AppendDeduplicator {
      */
     @Nullable AppendResult findDuplicate(StagedTransaction transaction) throws IOException {
         AppendResult answer = null;
-        Set<EventId> seen = transaction.size() > 1 ? new HashSet<>() : Set.of();
-        for (NewEvent event : transaction.events()) {
-            EventId id = event.id();
+        Set<EventId> seen =
+                transaction.size() > 1 ? HashSet.newHashSet(transaction.size()) : Set.of();
+        for (int i = 0; i < transaction.size(); i++) {
+            EventId id = transaction.events().get(i).id();
             if (id == null) {
                 continue;
             }
@@ -72,7 +73,7 @@ final class AppendDeduplicator {
                                 "event id " + id + " occurs twice in one transaction"));
             }
             if (answer == null) {
-                answer = findDuplicate(transaction, id);
+                answer = findDuplicate(transaction, id, i);
             }
         }
         return answer;
@@ -115,13 +116,13 @@ final class AppendDeduplicator {
         }
     }
 
-    private @Nullable AppendResult findDuplicate(StagedTransaction transaction, EventId id)
-            throws IOException {
+    private @Nullable AppendResult findDuplicate(
+            StagedTransaction transaction, EventId id, int index) throws IOException {
         UncommittedEvent pending = unconfirmed.get(new Key(transaction.partitionId(), id));
         if (pending != null) {
             return answerFromUncommitted(transaction, pending);
         }
-        ReadHint hint = prefetch.hintOfEvent(id);
+        ReadHint hint = prefetch.hintOfEvent(id, transaction.events(), index);
         if (hint.saysNothingIsThere()) {
             return null;
         }

@@ -2,6 +2,7 @@ package io.sierra.storage.bucket;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.index.Prefetch;
 import io.sierra.storage.read.BucketReader;
@@ -35,6 +36,11 @@ final class AppendPrefetcher {
 
     private int nextEvent;
 
+    /** The ids of a transaction that did not fit into {@link #lookups}, one window at a time. */
+    private final Prefetch window = new Prefetch(MAX_EVENTS);
+
+    private int nextInWindow;
+
     AppendPrefetcher(BucketReader reader) {
         this.reader = reader;
     }
@@ -43,13 +49,23 @@ final class AppendPrefetcher {
         if (fetched) {
             clear();
         }
+        if (lookups.count() + events.size() <= MAX_EVENTS) {
+            addIds(events, 0, lookups);
+        }
         for (int i = 0; i < events.size() && streams.size() < MAX_EVENTS; i++) {
-            NewEvent event = events.get(i);
-            EventId id = event.id();
-            if (id != null) {
-                lookups.addEvent(id.mostSignificantBits(), id.leastSignificantBits());
+            StreamId stream = events.get(i).streamId();
+            if (i == 0 || !stream.equals(events.get(i - 1).streamId())) {
+                streams.add(StreamKey.of(stream, partitionId));
             }
-            streams.add(StreamKey.of(event.streamId(), partitionId));
+        }
+    }
+
+    private static void addIds(List<NewEvent> events, int first, Prefetch batch) {
+        for (int i = first; i < events.size() && batch.count() < MAX_EVENTS; i++) {
+            EventId id = events.get(i).id();
+            if (id != null) {
+                batch.addEvent(id.mostSignificantBits(), id.leastSignificantBits());
+            }
         }
     }
 
@@ -75,6 +91,7 @@ final class AppendPrefetcher {
 
     void clear() {
         lookups.clear();
+        window.clear();
         streams.clear();
         fetched = false;
         nextStream = 0;
@@ -90,14 +107,30 @@ final class AppendPrefetcher {
         return ReadHint.of(lookups, n);
     }
 
-    ReadHint hintOfEvent(EventId id) {
-        int n =
-                lookups.indexOfEvent(
-                        id.mostSignificantBits(), id.leastSignificantBits(), nextEvent);
-        if (n < 0) {
+    /**
+     * Returns the hint for the id of {@code events[index]}. Prefetches the following ids if
+     * necessary.
+     */
+    ReadHint hintOfEvent(EventId id, List<NewEvent> events, int index) {
+        long high = id.mostSignificantBits();
+        long low = id.leastSignificantBits();
+        int n = window.indexOfEvent(high, low, nextInWindow);
+        if (n >= 0) {
+            nextInWindow = n + 1;
+            return ReadHint.of(window, n);
+        }
+        n = lookups.indexOfEvent(high, low, nextEvent);
+        if (n >= 0) {
+            nextEvent = n + 1;
+            return ReadHint.of(lookups, n);
+        }
+        if (index == events.size() - 1) {
             return ReadHint.NONE;
         }
-        nextEvent = n + 1;
-        return ReadHint.of(lookups, n);
+        window.clear();
+        addIds(events, index, window);
+        reader.prefetch(window);
+        nextInWindow = 1;
+        return ReadHint.of(window, 0);
     }
 }

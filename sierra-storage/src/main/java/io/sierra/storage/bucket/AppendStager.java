@@ -285,6 +285,9 @@ final class AppendStager {
 
     private void updateHeads(StagedTransaction transaction, long firstSequence) {
         for (int i = 0; i < transaction.size(); i++) {
+            if (transaction.continuesStream(i + 1)) {
+                continue;
+            }
             heads.put(
                     transaction.partitionId(),
                     transaction.streams[i],

@@ -64,6 +64,7 @@ final class AppendValidator {
                 transaction.hasInternalDependencies() ? new HashMap<>() : Map.of();
         PartitionKey key = transaction.partitionKey();
         int partitionId = transaction.partitionId();
+        StreamHead previous = null;
         for (int i = 0; i < transaction.size(); i++) {
             Failure failure = validateChecksBefore(transaction, i, earlier);
             if (failure != null) {
@@ -71,7 +72,7 @@ final class AppendValidator {
             }
             NewEvent event = transaction.events().get(i);
             StreamKey stream = transaction.streams[i];
-            StreamHead head = earlier.get(stream);
+            StreamHead head = transaction.continuesStream(i) ? previous : earlier.get(stream);
             if (head == null) {
                 head = heads.find(partitionId, event.streamId(), stream, key);
             }
@@ -100,9 +101,10 @@ final class AppendValidator {
                     isAssigned ? assignedNanos : FractionalTime.toNanos(millis);
             if (transaction.hasInternalDependencies()) {
                 long storedMillis = transaction.timestampsNanos[i] / BucketStore.NANOS_PER_MILLI;
-                earlier.put(
-                        stream,
-                        new StreamHead(transaction.streamVersions[i], key, 0, storedMillis));
+                previous = new StreamHead(transaction.streamVersions[i], key, 0, storedMillis);
+                if (transaction.hasChecks() || !transaction.continuesStream(i + 1)) {
+                    earlier.put(stream, previous);
+                }
             }
         }
         Failure failure = validateChecksBefore(transaction, transaction.size(), earlier);

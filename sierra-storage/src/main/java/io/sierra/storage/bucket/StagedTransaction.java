@@ -4,6 +4,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.event.StreamCheck;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.storage.Features;
@@ -43,8 +44,18 @@ final class StagedTransaction {
         this.ids = new EventId[events.size()];
         this.timestampsNanos = new long[events.size()];
         for (int i = 0; i < streams.length; i++) {
-            streams[i] = StreamKey.of(events.get(i).streamId(), partitionId);
+            StreamId stream = events.get(i).streamId();
+            boolean continuesStream = i > 0 && stream.equals(events.get(i - 1).streamId());
+            streams[i] = continuesStream ? streams[i - 1] : StreamKey.of(stream, partitionId);
         }
+    }
+
+    /**
+     * Returns true if an event with this index exists, and has the stream of the event before it.
+     */
+    @SuppressWarnings("ReferenceEquality") // such events share their key
+    boolean continuesStream(int event) {
+        return event > 0 && event < streams.length && streams[event] == streams[event - 1];
     }
 
     PartitionKey partitionKey() {
@@ -92,7 +103,11 @@ final class StagedTransaction {
 
     /** Returns true if an event or check may depend on an earlier event of this transaction. */
     boolean hasInternalDependencies() {
-        return size() > 1 || !checks.isEmpty();
+        return size() > 1 || hasChecks();
+    }
+
+    boolean hasChecks() {
+        return !checks.isEmpty();
     }
 
     /** Consumes the next check if it precedes the event with this index, otherwise returns null. */
@@ -105,14 +120,17 @@ final class StagedTransaction {
     /** Returns the events' index data, in the layout of {@link UnconfirmedEntry#events}. */
     long[] unconfirmedEvents() {
         long[] unconfirmed = UnconfirmedEntry.roomForEvents(size());
+        boolean hasDefaultKey = false;
         for (int i = 0; i < size(); i++) {
-            PartitionKey defaultKey = events.get(i).streamId().defaultPartitionKey();
+            if (!continuesStream(i)) {
+                hasDefaultKey = events.get(i).streamId().defaultPartitionKey().equals(partitionKey);
+            }
             UnconfirmedEntry.putEvent(
                     unconfirmed,
                     i,
                     streams[i],
                     streamVersions[i],
-                    defaultKey.equals(partitionKey),
+                    hasDefaultKey,
                     ids[i].mostSignificantBits(),
                     ids[i].leastSignificantBits());
             UnconfirmedEntry.flagDeadlineRecord(unconfirmed, i, events.get(i).streamId());

@@ -16,6 +16,7 @@ final class CandidateTableIterator {
     private final List<IndexTable> tables;
     private final IndexKind kind;
     private final long hash;
+    private final long idTime;
     private final @Nullable IndexLookupCounters cost;
 
     /** Exclusive end of the tables whose first filter bit has been read. */
@@ -40,6 +41,7 @@ final class CandidateTableIterator {
             int from,
             IndexKind kind,
             long hash,
+            long idTime,
             @Nullable IndexLookupCounters cost) {
         this.from = from;
         this.batchStart = from;
@@ -47,6 +49,7 @@ final class CandidateTableIterator {
         this.tables = tables;
         this.kind = kind;
         this.hash = hash;
+        this.idTime = idTime;
         this.cost = cost;
     }
 
@@ -86,8 +89,9 @@ final class CandidateTableIterator {
                     batchStart == from
                             ? batchStart + 1
                             : Math.min(batchStart + BATCH_SIZE, tables.size());
-            if (cost != null) cost.countProbes(end - batchStart);
             for (int i = batchStart; i < end; i++) {
+                if (!tables.get(i).canHold(idTime)) continue;
+                if (cost != null) cost.countProbes(1);
                 remaining |= tables.get(i).file(kind).filterBit(hash) << (i - batchStart);
             }
         }

@@ -16,6 +16,7 @@ final class IndexBuilder {
     private final Device device;
     private final BooleanSupplier cancelled;
     private final Supplier<WritePace> pace;
+    private final boolean recordsIdTimes;
 
     /** Creates an unthrottled builder that polls {@code cancelled} periodically. */
     IndexBuilder(Device device, BooleanSupplier cancelled) {
@@ -23,9 +24,35 @@ final class IndexBuilder {
     }
 
     IndexBuilder(Device device, BooleanSupplier cancelled, Supplier<WritePace> pace) {
+        this(device, cancelled, pace, /* recordsIdTimes= */ true);
+    }
+
+    private IndexBuilder(
+            Device device,
+            BooleanSupplier cancelled,
+            Supplier<WritePace> pace,
+            boolean recordsIdTimes) {
         this.device = device;
         this.cancelled = cancelled;
         this.pace = pace;
+        this.recordsIdTimes = recordsIdTimes;
+    }
+
+    /** Returns a builder whose files equal those of the releases before 0.9.0. */
+    IndexBuilder withoutIdTimes() {
+        return new IndexBuilder(device, cancelled, pace, /* recordsIdTimes= */ false);
+    }
+
+    private IndexFileHeader eventHeader(
+            IndexFileId id, long dataLengthBytes, long entries, long newestIdTime) {
+        return IndexFileHeader.of(id, dataLengthBytes, entries, /* postingCount= */ 0)
+                .withNewestIdTime(recordsIdTimes ? newestIdTime : IdTime.UNKNOWN);
+    }
+
+    private static long newestIdTimeOf(List<IndexFile> files) {
+        return files.stream()
+                .mapToLong(file -> file.header().newestIdTime())
+                .reduce(IdTime.NONE, IdTime::merge);
     }
 
     void writeEvents(IndexFileHeader header, EventCursor cursor) throws IOException {
@@ -67,7 +94,7 @@ final class IndexBuilder {
         int segment = index.segmentNumber();
         if (id.kind() == IndexKind.EVENT) {
             writeEvents(
-                    IndexFileHeader.of(id, dataLengthBytes, index.eventCount(), 0),
+                    eventHeader(id, dataLengthBytes, index.eventCount(), index.newestIdTime()),
                     index.events().cursor(segment));
         } else {
             MemorySeriesIndex series = index.series(id.kind());
@@ -84,7 +111,7 @@ final class IndexBuilder {
         if (id.kind() == IndexKind.EVENT) {
             var cursors = inputs.stream().map(file -> new EventIndexFile(file).copyingCursor());
             writeEvents(
-                    IndexFileHeader.of(id, dataLengthBytes, entries, 0),
+                    eventHeader(id, dataLengthBytes, entries, newestIdTimeOf(inputs)),
                     new MergingEventCursor(cursors.toList()));
         } else if (id.isSingleSegment()) {
             long joined = CoalescingSeriesCursor.count(merged(inputs));
@@ -110,7 +137,8 @@ final class IndexBuilder {
         if (id.kind() == IndexKind.EVENT) {
             for (EventCursor all = events(inputs, isKept, reindexed); all.next(); )
                 checkCancelled(entries++);
-            writeEvents(IndexFileHeader.of(id, 0, entries, 0), events(inputs, isKept, reindexed));
+            long newest = IdTime.merge(newestIdTimeOf(inputs), newestIdTimeOf(reindexed));
+            writeEvents(eventHeader(id, 0, entries, newest), events(inputs, isKept, reindexed));
         } else {
             long postings = 0;
             for (SeriesCursor all = series(inputs, isKept, reindexed); all.next(); ) {

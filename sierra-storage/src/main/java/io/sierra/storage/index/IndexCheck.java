@@ -96,14 +96,14 @@ public final class IndexCheck {
     @Deprecated
     public List<Problem> compareSegment(OpenIndex index, long dataLengthBytes) throws IOException {
         return compareSegment(
-                index.segmentNumber(), id -> comparing(_ -> {}).write(id, index, dataLengthBytes));
+                index.segmentNumber(), id -> comparingWith(id).write(id, index, dataLengthBytes));
     }
 
     /** Compares a sealed segment's index files, byte by byte, with the index of its frames. */
     public List<Problem> compareSegment(ScannedIndex index, long dataLengthBytes)
             throws IOException {
         return compareSegment(
-                index.segmentNumber(), id -> index.write(comparing(_ -> {}), id, dataLengthBytes));
+                index.segmentNumber(), id -> index.write(comparingWith(id), id, dataLengthBytes));
     }
 
     /** Checks that a segment's possibly stale index files cover its {@link LiveEntries}. */
@@ -189,7 +189,7 @@ public final class IndexCheck {
             Map<IndexKind, IndexFile> files = sources.map(device, range, IndexFileId.NO_PART);
             CheckedRun checked = new CheckedRun(range, files);
             for (IndexFile file : files.values()) {
-                compare(file.header().id(), id -> comparing(_ -> {}).write(id, List.of(file), 0))
+                compare(file.header().id(), id -> comparingWith(id).write(id, List.of(file), 0))
                         .ifPresent(problems::add);
             }
             if (!problems.isEmpty()) return null;
@@ -272,8 +272,15 @@ public final class IndexCheck {
         }
     }
 
-    private IndexBuilder comparing(LongConsumer bytesRead) {
-        return new IndexBuilder(new IndexComparingDevice(device, bytesRead), () -> false);
+    /** Returns a builder that compares its output with a file, whose id time may be unknown. */
+    private IndexBuilder comparingWith(IndexFileId id) throws IOException {
+        IndexBuilder builder =
+                new IndexBuilder(new IndexComparingDevice(device, _ -> {}), () -> false);
+        try (DeviceFile file = device.openForReading(id.path())) {
+            ByteBuffer time = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+            file.read(time, IndexFileHeader.NEWEST_ID_TIME_OFFSET);
+            return time.getLong(0) == IdTime.UNKNOWN ? builder.withoutIdTimes() : builder;
+        }
     }
 
     /**

@@ -16,7 +16,8 @@ record IndexFileHeader(
         long dataLengthBytes,
         long entryCount,
         long filterLineCount,
-        long postingCount) {
+        long postingCount,
+        long newestIdTime) {
     static final int VERSION = 3;
 
     static final int MAGIC_OFFSET = 0;
@@ -28,7 +29,8 @@ record IndexFileHeader(
     static final int ENTRY_COUNT_OFFSET = DATA_LENGTH_OFFSET + Long.BYTES;
     static final int FILTER_LINE_COUNT_OFFSET = ENTRY_COUNT_OFFSET + Long.BYTES;
     static final int POSTING_COUNT_OFFSET = FILTER_LINE_COUNT_OFFSET + Long.BYTES;
-    static final int LENGTH = POSTING_COUNT_OFFSET + 2 * Long.BYTES;
+    static final int NEWEST_ID_TIME_OFFSET = POSTING_COUNT_OFFSET + Long.BYTES;
+    static final int LENGTH = NEWEST_ID_TIME_OFFSET + Long.BYTES;
 
     /** Exclusive upper bound of each count, low enough that computed lengths cannot overflow. */
     private static final long COUNT_END = 1L << 48;
@@ -37,7 +39,14 @@ record IndexFileHeader(
     static IndexFileHeader of(
             IndexFileId id, long dataLengthBytes, long entryCount, long postingCount) {
         long lines = BloomFilterLine.countFor(entryCount);
-        return new IndexFileHeader(id, dataLengthBytes, entryCount, lines, postingCount);
+        return new IndexFileHeader(
+                id, dataLengthBytes, entryCount, lines, postingCount, IdTime.UNKNOWN);
+    }
+
+    /** Returns the header of an event index with the given highest {@link IdTime}. */
+    IndexFileHeader withNewestIdTime(long time) {
+        return new IndexFileHeader(
+                id, dataLengthBytes, entryCount, filterLineCount, postingCount, time);
     }
 
     long filterOffset() {
@@ -61,7 +70,7 @@ record IndexFileHeader(
         buffer.putInt(id.kind().magic()).putShort((short) VERSION).putShort((short) 0);
         buffer.putInt(id.firstSegment()).putInt(id.lastSegment()).putLong(id.bucketHash());
         buffer.putLong(dataLengthBytes).putLong(entryCount).putLong(filterLineCount);
-        buffer.putLong(postingCount).putLong(0);
+        buffer.putLong(postingCount).putLong(newestIdTime);
     }
 
     /** Reads the counts from a file's header, without validating them. */
@@ -71,7 +80,8 @@ record IndexFileHeader(
                 file.get(LittleEndianLayout.LONG, DATA_LENGTH_OFFSET),
                 file.get(LittleEndianLayout.LONG, ENTRY_COUNT_OFFSET),
                 file.get(LittleEndianLayout.LONG, FILTER_LINE_COUNT_OFFSET),
-                file.get(LittleEndianLayout.LONG, POSTING_COUNT_OFFSET));
+                file.get(LittleEndianLayout.LONG, POSTING_COUNT_OFFSET),
+                file.get(LittleEndianLayout.LONG, NEWEST_ID_TIME_OFFSET));
     }
 
     /** Returns why a header does not match {@code id} or the file length; empty if it does. */

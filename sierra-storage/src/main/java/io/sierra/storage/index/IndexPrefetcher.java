@@ -27,7 +27,8 @@ final class IndexPrefetcher {
         TouchList places = wanted.places();
         places.addTouched(touchOpen());
         for (int n = 0; n < wanted.count(); n++) {
-            wanted.setFirstTable(n, snapshot.tablesWithout(wanted.kind(n), wanted.keyHigh(n)));
+            wanted.setFirstTable(
+                    n, snapshot.tablesWithout(wanted.kind(n), wanted.keyHigh(n), wanted.idTime(n)));
         }
         addFilters(places);
         places.touch();
@@ -51,7 +52,7 @@ final class IndexPrefetcher {
     private long touchOpen() {
         long sum = 0;
         for (int n = 0; n < wanted.count(); n++) {
-            sum += snapshot.touchRecent(wanted.kind(n), wanted.keyHigh(n));
+            sum += snapshot.touchRecent(wanted.kind(n), wanted.keyHigh(n), wanted.idTime(n));
         }
         for (OpenIndex index : snapshot.open()) {
             for (int n = 0; n < wanted.count(); n++) {
@@ -69,7 +70,7 @@ final class IndexPrefetcher {
         int end = Math.min(tables.size(), first + Long.SIZE);
         for (int i = first; i < end; i++) {
             for (int n = 0; n < wanted.count(); n++) {
-                if (i < wanted.firstTable(n)) continue;
+                if (i < wanted.firstTable(n) || !tables.get(i).canHold(wanted.idTime(n))) continue;
                 IndexFile file = tables.get(i).file(wanted.kind(n));
                 file.addFilterLine(file.filterLineNumber(wanted.keyHigh(n)), places);
             }
@@ -87,7 +88,8 @@ final class IndexPrefetcher {
         long candidates = 0;
         int testedEnd = first;
         while (testedEnd < end && !(onlyFirst && candidates != 0)) {
-            if (tables.get(testedEnd).file(kind).mayContain(keyHigh)) {
+            IndexTable table = tables.get(testedEnd);
+            if (table.canHold(wanted.idTime(n)) && table.file(kind).mayContain(keyHigh)) {
                 candidates |= 1L << (testedEnd - first);
             }
             testedEnd++;
@@ -121,7 +123,11 @@ final class IndexPrefetcher {
     private long locate(int n) throws IOException {
         CandidateTableIterator candidates =
                 lookups.candidates(
-                        snapshot, wanted.firstTable(n), wanted.kind(n), wanted.keyHigh(n));
+                        snapshot,
+                        wanted.firstTable(n),
+                        wanted.kind(n),
+                        wanted.keyHigh(n),
+                        wanted.idTime(n));
         candidates.startWith(wanted.testedEnd(n), wanted.candidates(n));
         if (wanted.kind(n) == IndexKind.EVENT) {
             lookups.findEvent(

@@ -133,9 +133,11 @@ final class IndexSearcher {
     }
 
     /** Offers a hash's locations to the predicate, newest first; true if one is accepted. */
-    boolean findEvent(IndexSnapshot snapshot, long hash, LocationPredicate candidate)
+    boolean findEvent(IndexSnapshot snapshot, long hash, long idTime, LocationPredicate candidate)
             throws IOException {
-        CandidateTableIterator candidates = candidates(snapshot, IndexKind.EVENT, hash);
+        int from = snapshot.tablesWithout(IndexKind.EVENT, hash, idTime);
+        CandidateTableIterator candidates =
+                candidates(snapshot, from, IndexKind.EVENT, hash, idTime);
         return findEvent(snapshot, hash, candidates, candidate);
     }
 
@@ -181,11 +183,13 @@ final class IndexSearcher {
     }
 
     private CandidateTableIterator candidates(IndexSnapshot snapshot, IndexKind kind, long hash) {
-        return candidates(snapshot, snapshot.tablesWithout(kind, hash), kind, hash);
+        return candidates(
+                snapshot, snapshot.tablesWithout(kind, hash, IdTime.NONE), kind, hash, IdTime.NONE);
     }
 
     /** Returns the candidate tables for a hash, skipping the {@code from} newest tables. */
-    CandidateTableIterator candidates(IndexSnapshot snapshot, int from, IndexKind kind, long hash) {
-        return new CandidateTableIterator(snapshot.tables(), from, kind, hash, cost);
+    CandidateTableIterator candidates(
+            IndexSnapshot snapshot, int from, IndexKind kind, long hash, long idTime) {
+        return new CandidateTableIterator(snapshot.tables(), from, kind, hash, idTime, cost);
     }
 }

@@ -16,20 +16,36 @@ final class IndexSnapshot extends RefCounted {
 
     private final List<OpenIndex> open;
     private final List<IndexTable> tables;
-    private final RecentStreamFilter recent;
+    private final RecentFilters recent;
 
-    /** Number of newest tables that can be skipped if {@link #recent} excludes a stream. */
-    private final int recentTables;
+    /**
+     * Numbers of newest tables that can be skipped if {@link #recent} excludes a stream or an id.
+     */
+    private final int streamTables;
+
+    private final int idTables;
+
+    /** The highest {@link IdTime} of all tables. */
+    private final long newestIdTime;
 
     /** Creates a snapshot from in-memory indexes and older tables, both newest first. */
-    IndexSnapshot(List<OpenIndex> open, List<IndexTable> tables, RecentStreamFilter recent) {
+    IndexSnapshot(List<OpenIndex> open, List<IndexTable> tables, RecentFilters recent) {
         super(1);
         this.open = List.copyOf(open);
         this.tables = List.copyOf(tables);
         this.recent = recent;
-        int covered = (int) tables.stream().takeWhile(recent::covers).count();
-        this.recentTables = covered < MIN_RECENT_TABLES ? 0 : covered;
+        this.streamTables = coveredBy(recent.streams(), tables);
+        this.idTables = coveredBy(recent.ids(), tables);
+        this.newestIdTime =
+                tables.stream()
+                        .mapToLong(IndexTable::newestIdTime)
+                        .reduce(IdTime.NONE, IdTime::merge);
         this.tables.forEach(IndexTable::retain);
+    }
+
+    private static int coveredBy(RecentKeyFilter filter, List<IndexTable> tables) {
+        int covered = (int) tables.stream().takeWhile(filter::covers).count();
+        return covered < MIN_RECENT_TABLES ? 0 : covered;
     }
 
     /** Returns the number of sealed indexes that have not been flushed yet. */
@@ -37,22 +53,38 @@ final class IndexSnapshot extends RefCounted {
         return (int) open.stream().filter(OpenIndex::isSealed).count();
     }
 
-    RecentStreamFilter recent() {
+    RecentFilters recent() {
         return recent;
     }
 
-    /** Returns the number of newest tables that certainly do not contain a key. */
-    int tablesWithout(IndexKind kind, long keyHigh) {
-        return isFiltered(kind) && !recent.mayContain(keyHigh) ? recentTables : 0;
+    /**
+     * Returns the number of newest tables that certainly do not contain a key.
+     *
+     * @param idTime of an event id; {@link IdTime#NONE} for other keys
+     */
+    int tablesWithout(IndexKind kind, long keyHigh, long idTime) {
+        if (!IdTime.canHold(newestIdTime, idTime)) {
+            return tables.size();
+        }
+        int covered = filteredTables(kind, idTime);
+        return covered > 0 && !filterOf(kind).mayContain(keyHigh) ? covered : 0;
     }
 
     /** Loads the filter lines that {@link #tablesWithout} will read into the CPU cache. */
-    long touchRecent(IndexKind kind, long keyHigh) {
-        return isFiltered(kind) ? recent.touch(keyHigh) : 0;
+    long touchRecent(IndexKind kind, long keyHigh, long idTime) {
+        return filteredTables(kind, idTime) > 0 ? filterOf(kind).touch(keyHigh) : 0;
     }
 
-    private boolean isFiltered(IndexKind kind) {
-        return kind == IndexKind.STREAM && recentTables > 0;
+    private int filteredTables(IndexKind kind, long idTime) {
+        return switch (kind) {
+            case STREAM -> streamTables;
+            case EVENT -> idTime == IdTime.NONE ? idTables : 0;
+            case PARTITION -> 0;
+        };
+    }
+
+    private RecentKeyFilter filterOf(IndexKind kind) {
+        return kind == IndexKind.STREAM ? recent.streams() : recent.ids();
     }
 
     /** Returns the tables in ascending order, stopping before the first part table. */

@@ -19,7 +19,7 @@ final class IndexSnapshotManager {
 
     @Published
     private volatile IndexSnapshot current =
-            new IndexSnapshot(List.of(), List.of(), RecentStreamFilter.NONE);
+            new IndexSnapshot(List.of(), List.of(), RecentFilters.NONE);
 
     @Published private volatile boolean closed;
 
@@ -56,23 +56,24 @@ final class IndexSnapshotManager {
         replace(open, current.tables(), List.of());
     }
 
-    /** Replaces an in-memory index with its flushed table, and updates the stream filter. */
-    synchronized void seal(OpenIndex index, IndexTable table, RecentStreamFilter.FilterHalf half) {
+    /** Replaces an in-memory index with its flushed table, and updates the filters. */
+    synchronized void seal(OpenIndex index, IndexTable table, RecentFilters.Update keys) {
         List<OpenIndex> open = new ArrayList<>(current.open());
         open.remove(index);
         List<IndexTable> fresh = List.of(table);
-        replace(open, with(_ -> false, fresh), fresh, current.recent().with(half));
+        replace(open, with(_ -> false, fresh), fresh, current.recent().with(keys));
     }
 
     /** Installs the older half of the stream filter, unless the filter already has both halves. */
-    synchronized void cover(RecentStreamFilter.FilterHalf older) {
-        RecentStreamFilter recent = current.recent();
+    synchronized void cover(RecentKeyFilter.FilterHalf older) {
+        RecentKeyFilter recent = current.recent().streams();
         if (recent.older() == null) {
             replace(
                     current.open(),
                     current.tables(),
                     List.of(),
-                    new RecentStreamFilter(recent.newer(), older));
+                    new RecentFilters(
+                            new RecentKeyFilter(recent.newer(), older), current.recent().ids()));
         }
     }
 
@@ -131,7 +132,7 @@ final class IndexSnapshotManager {
             List<OpenIndex> open,
             List<IndexTable> tables,
             List<IndexTable> fresh,
-            RecentStreamFilter recent) {
+            RecentFilters recent) {
         if (closed) {
             fresh.forEach(IndexTable::discard);
             return;

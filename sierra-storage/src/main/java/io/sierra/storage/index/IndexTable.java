@@ -19,6 +19,7 @@ final class IndexTable {
     private final EventIndexFile events;
     private final SeriesIndexFile partitions;
     private final SeriesIndexFile streams;
+    private final long newestIdTime;
     private final AtomicInteger references = new AtomicInteger();
 
     private IndexTable(
@@ -31,6 +32,7 @@ final class IndexTable {
             this.partitions =
                     new SeriesIndexFile(lease(mappings, bucketDirectory, IndexKind.PARTITION));
             this.streams = new SeriesIndexFile(lease(mappings, bucketDirectory, IndexKind.STREAM));
+            this.newestIdTime = events.file().header().newestIdTime();
         } catch (IOException | RuntimeException | Error e) {
             returnLeases();
             throw e;
@@ -79,6 +81,15 @@ final class IndexTable {
     /** Returns true if the table indexes one segment or part, and false for a run. */
     boolean isSingleSegment() {
         return segments.length() == 1;
+    }
+
+    long newestIdTime() {
+        return newestIdTime;
+    }
+
+    /** Returns false if an id with this {@link IdTime} is newer than all ids of the table. */
+    boolean canHold(long idTime) {
+        return IdTime.canHold(newestIdTime, idTime);
     }
 
     EventIndexFile events() {

@@ -3,6 +3,7 @@ package io.sierra.storage.index;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +47,15 @@ final class MemoryEventIndex {
     long newestBelow(long hash, long unitsEnd) {
         Page page = (Page) PAGE.getAcquire(pages, pageOf(hash));
         return page == null ? -1 : page.newestBelow(hash, unitsEnd);
+    }
+
+    /** Visits the hashes in nearly ascending order. The index must no longer be written to. */
+    void forEachHash(LongConsumer visitor) {
+        for (Page page : pages) {
+            for (int slot = 0; page != null && slot < page.hashes.length; slot++) {
+                if (page.hashes[slot] != 0) visitor.accept(page.hashes[slot]);
+            }
+        }
     }
 
     long memoryBytes() {

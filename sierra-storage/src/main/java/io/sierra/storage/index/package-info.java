@@ -23,7 +23,7 @@
  *   <li><b>Files</b>: {@link IndexBuilder} writes them, and {@link EventIndexFile} and {@link
  *       SeriesIndexFile} read them. See docs/reference/index-format.md#index-files for the layout.
  *   <li><b>Lookups</b>: {@link IndexSearcher} searches an {@link IndexSnapshot}, newest index
- *       first. {@link RecentStreamFilter} and {@link CandidateTableIterator} skip the tables that
+ *       first. {@link RecentKeyFilter} and {@link CandidateTableIterator} skip the tables that
  *       cannot contain the key.
  *   <li><b>Merging</b>: {@link MergePlan} selects, {@link MergeLanes} schedules, and {@link
  *       WritePace} throttles. All buckets share the threads of {@link IndexMaintenance}.

@@ -37,7 +37,7 @@ class IndexFormatTest {
 
     @Test
     void header_encode_matchesGoldenBytes() {
-        IndexFileHeader header = new IndexFileHeader(ID, 0x11_2233_4455L, 5, 2, 9);
+        IndexFileHeader header = new IndexFileHeader(ID, 0x11_2233_4455L, 5, 2, 9, IdTime.UNKNOWN);
         header.encode(buffer);
         assertThat(bytes())
                 .isEqualTo(

@@ -63,13 +63,13 @@ class IndexLookupCostTest {
         Random random = new Random(1);
         IndexLookupCounters cost = index.lookups().count();
         for (int i = 0; i < 1_000; i++) {
-            assertThat(index.findEvent(random.nextLong(), 0, _ -> false)).isFalse();
+            assertThat(index.findEvent(0, random.nextLong(), _ -> false)).isFalse();
             assertThat(index.lastStreamVersion(random.nextLong(), 0)).isEqualTo(-1);
         }
         // Absent keys cause a search only on a false positive. The stream filter covers the four
-        // newest tables, which are probed only on its own false positives.
+        // newest tables and the id filter three, which are probed only on their false positives.
         assertThat(cost.filterProbes())
-                .isBetween(1_000L * (2 * TABLES - 4), 1_000L * (2 * TABLES - 4) + 200);
+                .isBetween(1_000L * (2 * TABLES - 7), 1_000L * (2 * TABLES - 7) + 200);
         assertThat(cost.searches()).isLessThan(100);
 
         cost = index.lookups().count();

@@ -23,7 +23,7 @@ class RecentStreamFilterTest {
     private static final int STREAMS_EACH = 20;
 
     /** Gives two filter halves with a capacity of 170 streams each. */
-    private static final int FILTER_BYTES = 512;
+    private static final int FILTER_BYTES = 682;
 
     private final MemoryDevice device = new MemoryDevice();
     private final ManualExecutor background = new ManualExecutor();

@@ -77,7 +77,9 @@ public final class AppendManyCommand implements ServerCommand {
         List<NewEvent> events = new ArrayList<>(drafts.size());
         for (EventArguments draft : drafts) {
             draft.requireVersion(words.options());
-            var _ = words.keyOf(draft.streamId(), key); // throws if the key does not match
+            if (events.isEmpty() || !events.getLast().streamId().equals(draft.streamId())) {
+                var _ = words.keyOf(draft.streamId(), key); // throws if the key does not match
+            }
             events.add(draft.toEvent());
         }
         return new Request.Append(new Command.AppendMany(key, events, checks));

@@ -4,39 +4,46 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory Bloom filter over the streams of the newest index tables. A lookup of a new stream
- * reads two cache lines here instead of one per table, and then probes only the few older tables.
+ * An in-memory Bloom filter over the streams or ids of the newest index tables. A lookup of a new
+ * key reads two cache lines here instead of one per table, and then probes only the few older
+ * tables.
  *
  * <p>To bound memory, there are two {@link FilterHalf}s, and the older is dropped when the newer is
- * full. A table is covered only if it starts within one of them. The filter then has all its
- * streams, because streams are added before the table enters an {@link IndexSnapshot}, and merges
- * add no streams.
+ * full. A table is covered only if it starts within one of them. The filter then has all its keys,
+ * because keys are added before the table enters an {@link IndexSnapshot}, and merges add no keys.
  *
- * @param newer receives the streams of new tables; null until the first table is flushed
+ * @param newer receives the keys of new tables; null until the first table is flushed
  * @param older covers the tables just before {@code newer}
  */
-record RecentStreamFilter(@Nullable FilterHalf newer, @Nullable FilterHalf older) {
-    static final RecentStreamFilter NONE = new RecentStreamFilter(null, null);
+record RecentKeyFilter(@Nullable FilterHalf newer, @Nullable FilterHalf older) {
+    static final RecentKeyFilter NONE = new RecentKeyFilter(null, null);
 
     /** Returns a filter whose newer half is {@code half}, rotating the halves if necessary. */
     @SuppressWarnings("ReferenceEquality")
-    RecentStreamFilter with(FilterHalf half) {
-        return half == newer ? this : new RecentStreamFilter(half, newer);
+    RecentKeyFilter with(FilterHalf half) {
+        return half == newer ? this : new RecentKeyFilter(half, newer);
     }
 
-    /** Returns true if the filter contains all streams of a table. */
+    /**
+     * Returns the half for the keys of the table at a position: the newer half, or else a new one.
+     */
+    FilterHalf halfFor(long position, long bytes) {
+        return newer == null || newer.isFull() ? new FilterHalf(position, bytes) : newer;
+    }
+
+    /** Returns true if the filter contains all keys of a table. */
     boolean covers(IndexTable table) {
         FilterHalf oldest = older == null ? newer : older;
         return oldest != null && table.position() >= oldest.start;
     }
 
-    /** Returns false if the stream is certainly absent from all covered tables. */
+    /** Returns false if the key is certainly absent from all covered tables. */
     boolean mayContain(long keyHigh) {
         return (newer != null && newer.mayContain(keyHigh))
                 || (older != null && older.mayContain(keyHigh));
     }
 
-    /** Reads a stream's filter lines, so that the cache misses of many lookups overlap. */
+    /** Reads a key's filter lines, so that the cache misses of many lookups overlap. */
     long touch(long keyHigh) {
         return (newer == null ? 0 : newer.touch(keyHigh))
                 + (older == null ? 0 : older.touch(keyHigh));
@@ -68,7 +75,7 @@ record RecentStreamFilter(@Nullable FilterHalf newer, @Nullable FilterHalf older
             this.words = new long[(int) Math.max(1, bytes / Long.BYTES / LINE) * LINE];
         }
 
-        /** Returns the number of streams that a filter of the given size is meant to hold. */
+        /** Returns the number of keys that a filter of the given size is meant to hold. */
         static long capacityOf(long bytes) {
             return bytes * Byte.SIZE / CAPACITY_BITS_PER_KEY;
         }
@@ -80,17 +87,20 @@ record RecentStreamFilter(@Nullable FilterHalf newer, @Nullable FilterHalf older
         /** Adds all streams of a cursor. Sorted keys fill the filter in one pass. */
         void addAll(SeriesCursor streams) throws IOException {
             while (streams.next()) {
-                long keyHigh = streams.keyHigh();
-                int line = lineOf(keyHigh);
-                long numbers = IndexHash.mix(keyHigh);
-                long added = 0;
-                for (int i = 0; i < BITS_PER_KEY; i++, numbers >>>= BIT_NUMBER_BITS) {
-                    int bit = (int) numbers & BIT_NUMBER_MASK;
-                    added |= ~words[line + bit / Long.SIZE] & 1L << bit;
-                    words[line + bit / Long.SIZE] |= 1L << bit;
-                }
-                if (added != 0) keys++;
+                add(streams.keyHigh());
             }
+        }
+
+        void add(long keyHigh) {
+            int line = lineOf(keyHigh);
+            long numbers = IndexHash.mix(keyHigh);
+            long added = 0;
+            for (int i = 0; i < BITS_PER_KEY; i++, numbers >>>= BIT_NUMBER_BITS) {
+                int bit = (int) numbers & BIT_NUMBER_MASK;
+                added |= ~words[line + bit / Long.SIZE] & 1L << bit;
+                words[line + bit / Long.SIZE] |= 1L << bit;
+            }
+            if (added != 0) keys++;
         }
 
         private boolean mayContain(long keyHigh) {
