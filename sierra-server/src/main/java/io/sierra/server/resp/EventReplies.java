@@ -163,12 +163,18 @@ public final class EventReplies {
      *     method consumes the buffer
      */
     public static void page(boolean hasMore, int count, ByteBuf events, RespWriter writer) {
-        writer.mapHeader(2);
+        pageHeader(hasMore, count, /* laterFields= */ 0, writer);
+        writer.frames(events);
+    }
+
+    /** Starts the reply to a scan. The caller then writes the events and the later fields. */
+    @Internal
+    public static void pageHeader(boolean hasMore, int count, int laterFields, RespWriter writer) {
+        writer.mapHeader(2 + laterFields);
         writer.key(HAS_MORE);
         writer.bool(hasMore);
         writer.key(EVENTS);
         writer.arrayHeader(count);
-        writer.frames(events);
     }
 
     /**
@@ -177,11 +183,7 @@ public final class EventReplies {
      * @param next the version or sequence at which to continue, or -1 if no events remain
      */
     public static void selectedPage(long next, int count, RespWriter writer) {
-        writer.mapHeader(3);
-        writer.key(HAS_MORE);
-        writer.bool(next >= 0);
-        writer.key(EVENTS);
-        writer.arrayHeader(count);
+        pageHeader(next >= 0, count, /* laterFields= */ 1, writer);
     }
 
     /** Starts a filtered poll's result. The caller then writes the events and {@link #next}. */

@@ -165,9 +165,9 @@ final class KnownRustDifferences {
                 TIMES,
                 "EPSUB * FROM",
                 "INVALIDARG unexpected end of input: expected LATEST, number, TIME or MAP");
-        scan("ESCAN s - + junk", "string: expected PARTITION_KEY, ");
-        scan("ESCAN s - + COUNT 5 junk", "string: expected PARTITION_KEY, ");
-        scan("ESCAN s - + _", "null: expected PARTITION_KEY, ");
+        scan("ESCAN s - + junk", "string: expected PARTITION_KEY, CONSISTENT, ");
+        scan("ESCAN s - + COUNT 5 junk", "string: expected PARTITION_KEY, CONSISTENT, ");
+        scan("ESCAN s - + _", "null: expected PARTITION_KEY, CONSISTENT, ");
         scan("EPSCAN 1 - + junk", "string: expected STREAMPREFIX, ");
         scan("EPSCAN 1 - + COUNT 5 junk", "string: expected STREAMPREFIX, ");
         scan("EPSCAN 1 - + PARTITION_KEY <uuid>", "string: expected STREAMPREFIX, ");

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that EERASE, ETRIM and ACL changes on one node are visible on the other nodes. */
+/** Tests that appends, EERASE, ETRIM and ACL changes on one node are visible on the other nodes. */
 @SystemTest
 class EraseClusterTest {
     private static final int NODES = 3;
@@ -55,6 +55,24 @@ class EraseClusterTest {
                             .contains("$erased")
                             .doesNotContain("Main Street");
                 }
+            }
+        }
+    }
+
+    /** Each node writes in turn, so the readers include a follower and a node without a replica. */
+    @Test
+    void append_onceAcknowledged_isInAConsistentScanOnAllNodes() throws Exception {
+        for (int round = 0; round < ROUNDS; round++) {
+            try (RespClient writer = cluster.connect(round % NODES);
+                    RespClient reader = cluster.connect(round / NODES % NODES)) {
+                writer.callWithText("EAPPEND", "cart", "Added");
+
+                RespReply page =
+                        RespReply.parse(
+                                reader.callWithText("ESCAN", "cart", "-", "+", "CONSISTENT"));
+
+                assertThat(page.get("events").elements()).hasSize(round + 1);
+                assertThat(page.get("last_version").number()).isEqualTo(round);
             }
         }
     }

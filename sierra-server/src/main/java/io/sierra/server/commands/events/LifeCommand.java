@@ -72,22 +72,19 @@ public final class LifeCommand implements ServerCommand {
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
             EventReader reader = context.reader();
-            long last = reader.streamVersion(streamId, key, context.watermark());
-            long first = last < 0 ? -1 : reader.firstVersion(streamId, key, context.watermark());
-            boolean hasExpiredEvents = last >= 0 && first != 0;
-            long generationStart =
-                    hasExpiredEvents ? reader.lifeStart(streamId, key, context.watermark()) : 0;
+            StreamVersions versions =
+                    StreamVersions.read(context, streamId, key, /* hasSeenVersionZero= */ false);
             long trimmedMillis =
-                    withTrimmed && hasExpiredEvents
+                    withTrimmed && versions.hasExpiredEvents()
                             ? reader.trimHistory(streamId, key, context.watermark()).latestMillis()
                             : TrimTombstoneMetadata.UNKNOWN;
             out.mapHeader(withTrimmed ? 5 : 4);
             out.bulk("begins");
-            out.integer(generationStart);
+            out.integer(versions.generationStart());
             out.bulk("first_version");
-            VersionCommand.writeLast(first, out);
+            VersionCommand.writeLast(versions.first(), out);
             out.bulk("last_version");
-            VersionCommand.writeLast(Math.max(last, generationStart - 1), out);
+            VersionCommand.writeLast(versions.last(), out);
             out.bulk("can_expire");
             out.bool(context.node().features().contains(Features.EXPIRED));
             if (withTrimmed) {

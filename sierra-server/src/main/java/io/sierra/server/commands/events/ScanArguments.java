@@ -29,6 +29,7 @@ final class ScanArguments {
     private final long start;
     private final long end;
     private boolean isBackwards;
+    private boolean isConsistent;
     private long fromMillis = NOT_GIVEN;
     private long toMillis = NOT_GIVEN;
     private List<byte[]> names = List.of();
@@ -71,6 +72,10 @@ final class ScanArguments {
     /** Returns the partition key that the client supplied, or null. */
     @Nullable PartitionKey partitionKey() {
         return partitionKey;
+    }
+
+    boolean isConsistent() {
+        return isConsistent;
     }
 
     /** Returns the parsed scan, whose range has the lower bound first in either direction. */
@@ -118,6 +123,9 @@ final class ScanArguments {
             PartitionKey taken = words.takeOptionalKey();
             Words.requireFirst(partitionKey == null, "partition key");
             partitionKey = taken;
+        } else if (ofStream && words.takeKeyword("CONSISTENT")) {
+            Words.requireFirst(!isConsistent, "CONSISTENT");
+            isConsistent = true;
         } else if (words.takeKeyword("REV")) {
             if (start == OLDEST || end == NEWEST) {
                 throw Words.invalidArgument(
@@ -146,7 +154,8 @@ final class ScanArguments {
             Words.requireFirst(previewBytes == ScanRequest.WHOLE, "preview");
             previewBytes = (int) taken;
         } else if (ofStream || !filter.takeStreamPrefix()) {
-            throw words.unexpected((ofStream ? "PARTITION_KEY, " : "STREAMPREFIX, ") + OPTIONS);
+            String ownOptions = ofStream ? "PARTITION_KEY, CONSISTENT, " : "STREAMPREFIX, ";
+            throw words.unexpected(ownOptions + OPTIONS);
         }
     }
 }

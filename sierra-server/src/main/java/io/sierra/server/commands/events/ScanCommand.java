@@ -14,6 +14,7 @@ import io.sierra.server.connection.Request;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ReadAhead;
 import io.sierra.storage.read.internal.ReadCache;
 import java.io.IOException;
@@ -29,10 +30,15 @@ public final class ScanCommand implements ServerCommand {
     public Request parse(Words words, Client client) {
         StreamId streamId = words.takeStreamId("stream id");
         ScanArguments scan = new ScanArguments(words, "version", /* ofStream= */ true);
-        return new ScanStream(streamId, words.keyOf(streamId, scan.partitionKey()), scan.scan());
+        return new ScanStream(
+                streamId,
+                words.keyOf(streamId, scan.partitionKey()),
+                scan.scan(),
+                scan.isConsistent());
     }
 
-    record ScanStream(StreamId streamId, PartitionKey partitionKey, ScanRequest scan)
+    record ScanStream(
+            StreamId streamId, PartitionKey partitionKey, ScanRequest scan, boolean isConsistent)
             implements Read {
         @Override
         public int partitionIn(Node node) {
@@ -41,7 +47,12 @@ public final class ScanCommand implements ServerCommand {
 
         @Override
         public Read seenBy(User user, HiddenStreams hidden) {
-            return new ScanStream(hidden.seenBy(user, streamId), partitionKey, scan);
+            return new ScanStream(hidden.seenBy(user, streamId), partitionKey, scan, isConsistent);
+        }
+
+        @Override
+        public boolean isAboutLatest() {
+            return isConsistent;
         }
 
         @Override
@@ -61,19 +72,51 @@ public final class ScanCommand implements ServerCommand {
 
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
-            scan.answer(
+            ScanRequest.PageReader pageReader =
+                    isConsistent
+                            ? new ConsistentPageReader(this, context)
+                            : page -> visit(context, page);
+            scan.answer(context, EventView::streamVersion, out, pageReader);
+        }
+
+        private long visit(ReadContext context, EventVisitor visitor) throws IOException {
+            return context.reader()
+                    .scanStream(
+                            streamId,
+                            partitionKey,
+                            scan.range(),
+                            scan.count(),
+                            context.watermark(),
+                            visitor);
+        }
+    }
+
+    /** Reads a page, and then the stream's versions at the same watermark. */
+    private static final class ConsistentPageReader implements ScanRequest.PageReader {
+        private final ScanStream request;
+        private final ReadContext context;
+        private boolean hasSeenVersionZero;
+
+        ConsistentPageReader(ScanStream request, ReadContext context) {
+            this.request = request;
+            this.context = context;
+        }
+
+        @Override
+        public long read(PageWriter page) throws IOException {
+            return request.visit(
                     context,
-                    EventView::streamVersion,
-                    out,
-                    page ->
-                            context.reader()
-                                    .scanStream(
-                                            streamId,
-                                            partitionKey,
-                                            scan.range(),
-                                            scan.count(),
-                                            context.watermark(),
-                                            page));
+                    event -> {
+                        hasSeenVersionZero |= event.streamVersion() == 0;
+                        return page.onEvent(event);
+                    });
+        }
+
+        @Override
+        public ScanTrailer trailer() throws IOException {
+            PartitionKey key = request.partitionKey();
+            return new ScanTrailer(
+                    StreamVersions.read(context, request.streamId(), key, hasSeenVersionZero), key);
         }
     }
 }

@@ -1,7 +1,6 @@
 package io.sierra.server.commands.events;
 
 import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
 import io.sierra.server.commands.Words;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.resp.EventReplies;
@@ -13,6 +12,7 @@ import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The parameters of an ESCAN or EPSCAN, which reads one page of events.
@@ -41,6 +41,11 @@ record ScanRequest(
     /** Reads events into a page and returns the next position, or {@link ScanRange#NO_MORE}. */
     interface PageReader {
         long read(PageWriter page) throws IOException;
+
+        /** Returns the fields that follow the events, or null. Called after {@link #read}. */
+        default @Nullable ScanTrailer trailer() throws IOException {
+            return null;
+        }
     }
 
     long start() {
@@ -70,28 +75,51 @@ record ScanRequest(
             }
             long rest = pageReader.read(page);
             long next = page.firstOmitted() == ScanRange.NO_MORE ? rest : page.firstOmitted();
-            boolean includesNext = !range.selection().isEverything() || !prefixes.isEmpty();
+            ScanTrailer trailer = pageReader.trailer();
             if (fields.isJson()) {
-                boolean more = next != ScanRange.NO_MORE;
-                String end = includesNext ? ",\"next\":" + (more ? next : "null") : "";
-                ByteBufUtil.writeAscii(events.bytes(), "],\"has_more\":" + more + end + "}");
-                out.reserve(events.bytes().readableBytes() + NEXT_BYTES);
-                out.bulk(events);
-                return;
-            }
-            if (includesNext) {
-                EventReplies.selectedPage(next, page.count(), out);
+                writeJson(events, next, trailer, out);
             } else {
-                boolean more = next != ScanRange.NO_MORE;
-                EventReplies.page(more, page.count(), Unpooled.EMPTY_BUFFER, out);
-            }
-            out.reserve(events.bytes().readableBytes() + (includesNext ? NEXT_BYTES : 0));
-            out.frames(events);
-            if (includesNext) {
-                EventReplies.next(next, out);
+                writeMap(events, page.count(), next, trailer, out);
             }
         } finally {
             events.release();
+        }
+    }
+
+    private boolean includesNext() {
+        return !range.selection().isEverything() || !prefixes.isEmpty();
+    }
+
+    private void writeJson(
+            Frames events, long next, @Nullable ScanTrailer trailer, RespWriter out) {
+        boolean more = next != ScanRange.NO_MORE;
+        String end = includesNext() ? ",\"next\":" + (more ? next : "null") : "";
+        if (trailer != null) {
+            end += trailer.toJson();
+        }
+        ByteBufUtil.writeAscii(events.bytes(), "],\"has_more\":" + more + end + "}");
+        out.reserve(events.bytes().readableBytes() + NEXT_BYTES);
+        out.bulk(events);
+    }
+
+    private void writeMap(
+            Frames events,
+            int eventCount,
+            long next,
+            @Nullable ScanTrailer trailer,
+            RespWriter out) {
+        boolean includesNext = includesNext();
+        int laterFields = (includesNext ? 1 : 0) + (trailer == null ? 0 : ScanTrailer.FIELD_COUNT);
+        int laterBytes =
+                (includesNext ? NEXT_BYTES : 0) + (trailer == null ? 0 : ScanTrailer.MAX_BYTES);
+        EventReplies.pageHeader(next != ScanRange.NO_MORE, eventCount, laterFields, out);
+        out.reserve(events.bytes().readableBytes() + laterBytes);
+        out.frames(events);
+        if (includesNext) {
+            EventReplies.next(next, out);
+        }
+        if (trailer != null) {
+            trailer.write(out);
         }
     }
 }

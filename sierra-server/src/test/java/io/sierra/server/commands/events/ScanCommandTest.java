@@ -35,9 +35,9 @@ class ScanCommandTest {
         PartitionKey key = STREAM.defaultPartitionKey();
 
         assertThat(stream("ESCAN s - +"))
-                .isEqualTo(new ScanStream(STREAM, key, forwards(0, Long.MAX_VALUE, 100)));
+                .isEqualTo(plainScan(STREAM, key, forwards(0, Long.MAX_VALUE, 100)));
         assertThat(stream("ESCAN s 5 3 COUNT 0 PARTITION_KEY " + SOME_UUID))
-                .isEqualTo(new ScanStream(STREAM, SOME_KEY, forwards(5, 3, 0)));
+                .isEqualTo(plainScan(STREAM, SOME_KEY, forwards(5, 3, 0)));
         assertThat(partition("EPSCAN 65535 1 +7 COUNT 10"))
                 .isEqualTo(
                         new ScanPartition(new PartitionSelector.ById(65_535), forwards(1, 7, 10)));
@@ -63,7 +63,7 @@ class ScanCommandTest {
 
         assertThat(stream("ESCAN s " + range))
                 .isEqualTo(
-                        new ScanStream(
+                        plainScan(
                                 STREAM,
                                 STREAM.defaultPartitionKey(),
                                 new ScanRequest(
@@ -166,6 +166,10 @@ class ScanCommandTest {
                 .isEqualTo(new StreamVersion(STREAM, STREAM.defaultPartitionKey()));
         assertThat(Requests.parse("ESVER s partition_key " + SOME_UUID))
                 .isEqualTo(new StreamVersion(STREAM, SOME_KEY));
+    }
+
+    private static ScanStream plainScan(StreamId stream, PartitionKey key, ScanRequest scan) {
+        return new ScanStream(stream, key, scan, /* isConsistent= */ false);
     }
 
     static ScanStream stream(String line) {
