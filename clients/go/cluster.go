@@ -26,6 +26,8 @@ type cluster struct {
 	nodes []*node
 	slots chan struct{} // has an element for each pooled connection in use
 
+	consistentScan, appendMany shortcut
+
 	mu      sync.Mutex
 	current int // index into nodes
 }

@@ -80,6 +80,8 @@ func (s *fakeServer) serve(conn net.Conn) {
 			s.hello.Store(strings.Join(words, " "))
 		}
 		switch reply, known := s.replies[name]; {
+		case words[len(words)-1] == "CONSISTENT":
+			fmt.Fprint(conn, "-", unknownOption, "\r\n")
 		case !known:
 			fmt.Fprint(conn, "+OK\r\n")
 		case reply == "":

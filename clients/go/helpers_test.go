@@ -16,6 +16,9 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 )
 
+// unknownOption is the reply of 0.8.0 to a consistent scan.
+const unknownOption = "INVALIDARG unexpected string: expected FORMAT or end of input, but got 'CONSISTENT'"
+
 var added = NewEvent{Name: "Added", Data: 1}
 
 func TestMain(m *testing.M) {

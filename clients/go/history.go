@@ -9,8 +9,7 @@ import (
 )
 
 const (
-	scanPageSize    = 1000
-	commandsPerScan = 3
+	scanPageSize = 1000
 	// waitsPerNode is how often a read waits for a lagging node, about a second in all, before it tries the next node.
 	waitsPerNode = 9
 )
@@ -38,7 +37,7 @@ func selectLast(stream string, count int) (selection, error) {
 	return selection{stream: stream, last: int64(count)}, nil
 }
 
-// A lifespan is the reply to ESLIFE.
+// A lifespan holds the versions that ESLIFE or a consistent scan reports.
 type lifespan struct {
 	begins int64 // the first version since the stream was last deleted
 	first  int64 // the oldest remaining version, or Empty
@@ -47,12 +46,13 @@ type lifespan struct {
 
 // A history holds the selected events of a stream up to a version. An update reads only the events that are new.
 //
-// Only ESVER is answered by the partition's leader, so an update scans until the node has reached that version.
+// A scan without CONSISTENT can be stale, so an update scans until the node has reached the leader's version.
 type history struct {
 	selection
 	records []record
 	version int64
 	life    lifespan
+	key     string  // the partition key, if the last page has reported it
 	next    int64   // the version at which the scan continues
 	anchor  *record // the last record of the previous update
 	scanned bool    // whether any page has arrived
@@ -79,11 +79,7 @@ func (s *Store) update(ctx context.Context, pending ...*history) error {
 	}
 	asked := s.cluster.currentNode()
 	for waits := 0; len(pending) > 0; {
-		var commands []command
-		for _, h := range pending {
-			commands = append(commands, command{"ESVER", h.stream}, command{"ESLIFE", h.stream}, h.scanCommand())
-		}
-		replies, err := s.query(ctx, commands...)
+		pages, err := s.scan(ctx, pending)
 		if err != nil {
 			return err
 		}
@@ -91,11 +87,7 @@ func (s *Store) update(ctx context.Context, pending ...*history) error {
 		var unfinished []*history
 		mustWait := false
 		for i, h := range pending {
-			page, err := decodeScan(replies[i*commandsPerScan:])
-			if err != nil {
-				return err
-			}
-			if state := h.add(page); state != upToDate {
+			if state := h.add(pages[i]); state != upToDate {
 				unfinished = append(unfinished, h)
 				mustWait = mustWait || state == nodeBehind
 			}
@@ -145,29 +137,6 @@ func (h *history) scanCommand() command {
 	return append(command{"ESCAN", h.stream, h.next, "+", "COUNT", scanPageSize}, recordFields...)
 }
 
-// A scanPage holds the replies to ESVER, ESLIFE and ESCAN.
-type scanPage struct {
-	version int64
-	life    lifespan
-	records []record
-	hasMore bool
-}
-
-func decodeScan(replies []any) (scanPage, error) {
-	var d decoder
-	page := scanPage{
-		version: d.version(replies[0]),
-		life: lifespan{
-			begins: d.integer(d.field(replies[1], "begins")),
-			first:  d.version(d.field(replies[1], "first_version")),
-			last:   d.version(d.field(replies[1], "last_version")),
-		},
-		records: d.records(d.field(replies[2], "events")),
-		hasMore: d.boolean(d.field(replies[2], "has_more")),
-	}
-	return page, d.err
-}
-
 // add applies the replies to the last scanCommand.
 func (h *history) add(page scanPage) progress {
 	if h.contradicts(page) {
@@ -177,7 +146,7 @@ func (h *history) add(page scanPage) progress {
 	if !h.lagging { // a lagging node may never reach the latest version of a busy stream
 		h.version = page.version
 	}
-	h.life = page.life
+	h.life, h.key = page.life, page.key
 	if h.scansBackward() {
 		page = h.turnForward(page)
 	}

@@ -37,7 +37,11 @@ func retryRead(ctx context.Context, send func() ([]any, error)) ([]any, error) {
 
 // write sends an idempotent command or transaction until it succeeds or ctx ends, and returns the last reply.
 func (s *Store) write(ctx context.Context, commands ...command) (any, error) {
-	mayBeStored := false
+	return s.resumeWrite(ctx, false, commands)
+}
+
+// resumeWrite is like write, for events that another command may have stored already.
+func (s *Store) resumeWrite(ctx context.Context, mayBeStored bool, commands []command) (any, error) {
 	for attempt := 0; ; attempt++ {
 		replies, err := s.sendPooled(ctx, commands)
 		if err == nil {

@@ -164,7 +164,10 @@ func TestBriefCancellationsDoNotCountAsSilence(t *testing.T) {
 
 func TestReadLeavesALaggingNode(t *testing.T) {
 	replica := func(last any, rows ...any) script {
-		return func(context.Context, string) ([]any, error) {
+		return func(_ context.Context, request string) ([]any, error) {
+			if strings.Contains(request, "CONSISTENT") {
+				return nil, parseError(unknownOption)
+			}
 			life := []any{"begins", int64(0), "first_version", last, "last_version", last}
 			return []any{int64(0), life, []any{"has_more", false, "events", rows}}, nil
 		}

@@ -267,3 +267,12 @@ func TestServerFollowResumesAtItsToken(t *testing.T) {
 	}
 	equal(t, events, must(f.Read(f.ctx, f.stream)))
 }
+
+func TestServerDecisionOnAStreamNamedLikeAnOption(t *testing.T) {
+	f := newFixture(t)
+	outcome := must(Execute(f.ctx, f.Store, ExecuteOptions{}, func(tx *Tx) (int, error) {
+		tx.Append("metadata", added)
+		return countAndAppend("metadata")(tx)
+	}))
+	equal(t, outcome.Versions["metadata"], int64(outcome.Result+1))
+}

@@ -34,6 +34,7 @@ type observation struct {
 	stream  string
 	version int64
 	exists  bool
+	key     string // the partition key, if known
 }
 
 // Read returns the stored events, without this attempt's appends. The decision runs again if the stream changes. Read
@@ -125,7 +126,7 @@ func (tx *Tx) load(selections ...selection) error {
 		return err
 	}
 	for _, h := range distinct {
-		tx.reads = append(tx.reads, observation{stream: h.stream, version: h.version, exists: h.exists()})
+		tx.reads = append(tx.reads, observation{stream: h.stream, version: h.version, exists: h.exists(), key: h.key})
 		if _, known := tx.versions[h.stream]; !known {
 			tx.versions[h.stream] = h.version
 		}
@@ -180,7 +181,7 @@ func (tx *Tx) commit() (map[string]int64, error) {
 	}
 	before := tx.versionsBeforeCallerIDs()
 	expectVersions(tx.writes, tx.versions)
-	written, err := tx.store.commit(tx.ctx, tx.checks(), tx.writes)
+	written, err := tx.storeWrites()
 	if err != nil {
 		return nil, err
 	}

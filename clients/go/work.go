@@ -3,6 +3,7 @@ package sierradb
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"time"
 )
@@ -105,7 +106,7 @@ func uniqueMemberName() string {
 	if err != nil {
 		host = "worker"
 	}
-	return fmt.Sprintf("%.64s-%d-%.8s", host, os.Getpid(), newUUID())
+	return fmt.Sprintf("%.64s-%d-%08x", host, os.Getpid(), rand.Uint32())
 }
 
 // A redeliveryError is a handler's choice of when its event is delivered again.

@@ -3,10 +3,12 @@ package sierradb
 import (
 	"context"
 	"crypto/rand"
+	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // A write is an encoded append or deadline. Its id makes retries idempotent.
@@ -47,10 +49,12 @@ func encode(value any) (string, error) {
 	}
 }
 
+// newUUID returns a UUIDv7. The server skips its older indexes when it checks that such an id is new.
 func newUUID() string {
 	var id [16]byte
-	rand.Read(id[:])
-	id[6] = id[6]&0x0f | 0x40 // version 4
+	binary.BigEndian.PutUint64(id[:], uint64(time.Now().UnixMilli())<<16)
+	rand.Read(id[6:])
+	id[6] = id[6]&0x0f | 0x70 // version 7
 	id[8] = id[8]&0x3f | 0x80 // variant of RFC 9562
 	digits := hex.EncodeToString(id[:])
 	return digits[:8] + "-" + digits[8:12] + "-" + digits[12:16] + "-" + digits[16:20] + "-" + digits[20:]
@@ -59,10 +63,13 @@ func newUUID() string {
 func (w write) isAppend() bool { return w.due == "" }
 
 func (w write) command() command {
-	words := command{"EAPPEND"}
-	if !w.isAppend() {
-		words = command{"ELATER", w.due}
+	if w.isAppend() {
+		return w.appendArguments(command{"EAPPEND"})
 	}
+	return w.appendArguments(command{"ELATER", w.due})
+}
+
+func (w write) appendArguments(words command) command {
 	words = append(words, w.stream, w.name, "PAYLOAD", w.payload, "EVENT_ID", w.id)
 	if w.metadata != "" {
 		words = append(words, "METADATA", w.metadata)
@@ -95,6 +102,13 @@ func expectVersions(writes []write, before map[string]int64) {
 
 // commit stores writes atomically if the checks hold, and returns the last version that each stream has received.
 func (s *Store) commit(ctx context.Context, checks []command, writes []write) (map[string]int64, error) {
+	return s.resumeCommit(ctx, false, checks, writes)
+}
+
+// resumeCommit is like commit, for writes that another command may have stored already.
+func (s *Store) resumeCommit(
+	ctx context.Context, mayBeStored bool, checks []command, writes []write,
+) (map[string]int64, error) {
 	commands := slices.Clone(checks)
 	for _, w := range writes {
 		commands = append(commands, w.command())
@@ -104,7 +118,7 @@ func (s *Store) commit(ctx context.Context, checks []command, writes []write) (m
 		commands = slices.Concat([]command{{"MULTI"}}, commands, []command{{"EXEC"}})
 	}
 
-	reply, err := s.write(ctx, commands...)
+	reply, err := s.resumeWrite(ctx, mayBeStored, commands)
 	if err != nil {
 		return nil, err
 	}

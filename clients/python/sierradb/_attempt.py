@@ -9,7 +9,7 @@ from ._errors import SierraError, TrimmedError, WrongVersionError
 from ._events import Event, NewEvent, reparse
 from ._protocol import EMPTY, Command
 from ._reads import History, Range, current_versions, load
-from ._writes import Write, commit, condition
+from ._writes import Write, commit, condition, try_append_many
 
 
 class Attempt:
@@ -23,6 +23,7 @@ class Attempt:
         self._histories: dict[Range, History] = {}
         self._versions: dict[str, int] = {}
         self._existing: set[str] = set()
+        self._partition_key: bytes | None = None  # of the stream that was read last
         self._is_consistent = True
         self._writes: list[Write] = []
 
@@ -77,7 +78,7 @@ class Attempt:
             return {} if await self.is_current() else None
         previous = await self._versions_before_commit()
         try:
-            written = await commit(self._call, self._checks(), self._writes, self._versions)
+            written = await self._store()
         except WrongVersionError:
             return None
         for stream, version in written.items():
@@ -89,9 +90,21 @@ class Attempt:
                 )
         return written
 
+    async def _store(self) -> dict[str, int]:
+        """Needs no MULTI if the attempt only appends to the one stream that it has read."""
+        if self._partition_key and len(self._versions) == 1:
+            ((stream, version),) = self._versions.items()
+            if all(write.is_append and write.stream == stream for write in self._writes):
+                exists = stream in self._existing
+                last = await try_append_many(self._call, self._partition_key, self._writes, version, exists)
+                if last is not None:
+                    return {stream: last}
+        return await commit(self._call, self._checks(), self._writes, self._versions)
+
     def _record(self, history: History) -> None:
         stream = history.range.stream
         self._histories[history.range] = history
+        self._partition_key = history.partition_key
         if self._versions.setdefault(stream, history.version) != history.version:
             self._is_consistent = False  # concurrent reads of the stream have seen different versions
         if history.exists:

@@ -28,6 +28,8 @@ class Call:
 
     def __init__(self, pool: Pool, deadline: Deadline, *, is_consumer: bool = False) -> None:
         pool.adopt()
+        self.consistent_scan = pool.consistent_scan
+        self.append_many = pool.append_many
         self._pool = pool
         self._deadline = deadline
         self._is_consumer = is_consumer

@@ -16,6 +16,7 @@ from ._deadline import Deadline
 from ._endpoint import Endpoint
 from ._errors import SierraError, is_retryable, translate
 from ._protocol import contains
+from ._shortcut import Shortcut
 
 _HANDSHAKE_SECONDS = 5
 _TRUSTED_IDLE_SECONDS = 0.01  # connections in constant use skip the system call that checks them
@@ -32,6 +33,8 @@ class Pool(ABC):
         self.endpoints = endpoints
         self.preferred_node = 0
         self.is_closed = False
+        self.consistent_scan = Shortcut()
+        self.append_many = Shortcut()
         self._slot_count = min(endpoints[0].max_connections, _MAX_SLOTS)
         self._owner: object = None
         self._idle: list[list[Connection]] = []

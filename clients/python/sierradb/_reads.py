@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from ._call import Call
+from ._errors import SierraError
 from ._events import ROW_FIELDS, Event, decode
 from ._protocol import EMPTY, Command, Reply, as_map, as_version
 
@@ -55,6 +56,7 @@ class History:
         self.range = wanted
         self.events: list[Event] = []
         self.version = EMPTY if version is None else version
+        self.partition_key: bytes | None = None  # only a consistent scan reports the key
         self.is_loaded = False
         self.is_lagging = False
         self._has_version = version is not None
@@ -78,28 +80,41 @@ class History:
             return False  # the caller's state comes from events that were deleted, or lost in a restore
         return len(self.events) > self.version - self._start()
 
-    def request(self) -> list[Command]:
+    def request(self, is_consistent: bool) -> list[Command]:
+        """Returns the commands for the next page. A consistent scan replaces ESVER and ESLIFE."""
         stream = self.range.stream
+        scan: Command
+        if self.range.last and not self._has_version:
+            scan = (b"ESCAN", stream, b"+", b"-", b"COUNT", min(self.range.last, _PAGE_EVENTS), *_FIELDS)
+        else:
+            scan = (b"ESCAN", stream, self._next_version(), b"+", b"COUNT", _PAGE_EVENTS, *_FIELDS)
+        if is_consistent:
+            return [(*scan, b"CONSISTENT")]
         commands: list[Command] = []
         if not self._has_version:
             commands.append((b"ESVER", stream))
         if self._needs_generation:
             commands.append((b"ESLIFE", stream))
-        if self.range.last and not self._has_version:
-            commands.append((b"ESCAN", stream, b"+", b"-", b"COUNT", min(self.range.last, _PAGE_EVENTS), *_FIELDS))
-        else:
-            commands.append((b"ESCAN", stream, self._next_version(), b"+", b"COUNT", _PAGE_EVENTS, *_FIELDS))
-        return commands
+        return [*commands, scan]
 
-    def receive(self, replies: Iterator[Reply]) -> None:
+    def receive(self, replies: Iterator[Reply], is_consistent: bool) -> None:
         """Consumes the replies to `request`."""
+        if is_consistent:
+            page = as_map(next(replies))
+            self.partition_key = page[b"partition_key"]
+            self._needs_generation |= page[b"first_version"] != 0
+            self._apply(page[b"last_version"], page if self._needs_generation else None, page)
+        else:
+            version = self.version if self._has_version else next(replies)
+            generation = as_map(next(replies)) if self._needs_generation else None
+            self._apply(version, generation, as_map(next(replies)))
+
+    def _apply(self, version: int | None, generation: dict[bytes, Reply] | None, page: dict[bytes, Reply]) -> None:
         is_backward = self.range.last is not None and not self._has_version
         if not self._has_version:
             # The first answer stays the target: a replica may never reach the latest version of a busy stream.
-            self.version = as_version(next(replies))
+            self.version = as_version(version)
             self._has_version = True
-        generation = as_map(next(replies)) if self._needs_generation else None
-        page = as_map(next(replies))
         stream = _as_text(self.range.stream)
         events = [decode(stream, row) for row in page[b"events"]]
 
@@ -169,15 +184,27 @@ async def load(call: Call, histories: Sequence[History]) -> None:
     """Fills histories, with one round trip for the next page of all of them."""
     while histories:
         batch = histories[:_STREAMS_PER_REQUEST]
+        is_consistent = call.consistent_scan.is_available()
         commands: list[Command] = []
         for history in batch:
-            commands += history.request()
-        replies = iter(await call.send(commands))
+            commands += history.request(is_consistent)
+        try:
+            replies = iter(await call.send(commands))
+        except SierraError as error:
+            if not is_consistent or not _is_unknown_option(error):
+                raise
+            call.consistent_scan.suspend()
+            continue
         for history in batch:
-            history.receive(replies)
+            history.receive(replies, is_consistent)
         histories = [history for history in histories if not history.is_loaded]
         if histories and all(history.is_lagging for history in batch):
             await call.wait_for_replica()
+
+
+def _is_unknown_option(error: SierraError) -> bool:
+    """Recognizes how a node before 0.9.0 rejects CONSISTENT."""
+    return error.code == "INVALIDARG" and "or end of input" in str(error)
 
 
 async def read(call: Call, ranges: Sequence[Range]) -> list[list[Event]]:

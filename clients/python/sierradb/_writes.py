@@ -1,16 +1,20 @@
 """Appends, deadlines and erasures. Each write has an event id, which makes its retries idempotent."""
 
 import os
+import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 
 from ._call import Call
-from ._errors import WrongVersionError
+from ._errors import RetryTimeoutError, SierraError, WrongVersionError
 from ._events import NewEvent
 from ._json import serialize
 from ._protocol import EMPTY, EXEC, MULTI, Argument, Command, as_map, to_millis
 from ._reads import current_versions
+
+# The server disconnects after an oversized command, whereas it rejects an oversized transaction with an error.
+_MAX_EVENTS_PER_COMMAND = 100
 
 
 @dataclass(slots=True)
@@ -43,9 +47,10 @@ def _encode(event: NewEvent, default_metadata: bytes) -> Command:
 
 
 def _new_id() -> str:
-    """Returns a random UUID, several times faster than `str(uuid4())`."""
-    digits = os.urandom(15).hex()
-    return f"{digits[:8]}-{digits[8:12]}-4{digits[12:15]}-8{digits[15:18]}-{digits[18:]}"
+    """Returns a UUIDv7. The server skips its older indexes when it checks that such an id is new."""
+    millis = f"{time.time_ns() // 1_000_000 % 2**48:012x}"
+    digits = os.urandom(9).hex()
+    return f"{millis[:8]}-{millis[8:]}-7{digits[:3]}-8{digits[3:6]}-{digits[6:]}"
 
 
 def condition(version: int) -> Argument:
@@ -67,6 +72,30 @@ async def commit(
     replies = await call.send(commands, is_write=True)
     results = zip(writes, replies[-1][len(checks) :], strict=True)
     return {write.stream: as_map(reply)[b"stream_version"] for write, reply in results if write.is_append}
+
+
+async def try_append_many(call: Call, key: bytes, writes: Sequence[Write], version: int, exists: bool) -> int | None:
+    """Appends to an unchanged stream with EMAPPEND, and returns the last version.
+
+    After None, the caller commits the same writes with the same call, which remembers an unknown outcome.
+    """
+    if len(writes) > _MAX_EVENTS_PER_COMMAND or not call.append_many.is_available():
+        return None
+    words: list[Argument] = [b"EMAPPEND", key]
+    for expected, write in enumerate(writes, version):
+        words += write.expecting(expected)[1:]
+    if exists:
+        words.append(b"IF_EXISTS")
+    try:
+        (reply,) = await call.send([tuple(words)], is_write=True)
+    except SierraError as error:
+        rejection = str(error.__cause__ if isinstance(error, RetryTimeoutError) else error)
+        if rejection.startswith("NOPERM") and "'emappend'" in rejection:
+            call.append_many.suspend()
+        elif not rejection.startswith("INVALIDARG"):  # EMAPPEND takes a stream id such as "metadata" for an option
+            raise
+        return None
+    return int(as_map(as_map(reply)[b"events"][-1])[b"stream_version"])
 
 
 async def append(call: Call, stream: str, events: Sequence[NewEvent], expected: int | None) -> int:

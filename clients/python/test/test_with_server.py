@@ -190,3 +190,12 @@ def test_stopped_workers_pass_on_their_events(connect, url, stream):
         stop.clear()
         store.work(group, None, handle, Filter(prefixes=[stream]), max_deliveries=2, concurrency=2, stop=stop)
     assert handled == store.read(stream)
+
+
+def test_decision_on_a_stream_named_like_an_option(store):
+    def decision(tx):
+        tx.append("metadata", EVENT, EVENT)
+        return len(tx.read("metadata"))
+
+    outcome = store.execute(decision)
+    assert outcome.versions == {"metadata": outcome.result + 1}

@@ -1,7 +1,11 @@
 import type { Call } from "./call.js";
+import { hasCode, RetryTimeoutError } from "./errors.js";
 import { encodeEvent, type NewEvent } from "./events.js";
 import type { StreamState } from "./history.js";
-import { type Command, expectation, field, versionOf } from "./protocol.js";
+import { type Command, expectation, field, type Reply, versionOf } from "./protocol.js";
+
+/** The server disconnects after an oversized command, but only rejects an oversized transaction. */
+const MAX_EVENTS_PER_COMMAND = 100;
 
 interface Write {
   stream: string;
@@ -44,6 +48,7 @@ export class Batch {
     this.conditions.set(stream, {
       version: other.version < state.version ? other.version : state.version,
       exists: other.exists || state.exists,
+      partitionKey: state.partitionKey,
     });
   }
 
@@ -69,8 +74,39 @@ export class Batch {
 
   /** Stores the writes, and returns the last version of each stream that got events. */
   async commit(call: Call): Promise<Map<string, bigint>> {
+    const { appendMany } = call.shortcuts;
+    const command = appendMany.isAvailable ? this.appendManyCommand() : undefined;
+    if (!command) return this.transact(call);
+    try {
+      const events = field(await call.write(command), "events") as Reply[];
+      const version = versionOf(field(events[events.length - 1], "stream_version"));
+      return new Map([[this.writes[0].stream, version]]);
+    } catch (error) {
+      const mayBeStored = error instanceof RetryTimeoutError && error.outcomeUnknown;
+      const rejection = mayBeStored ? error.cause : error;
+      const isDenied = hasCode(rejection, "NOPERM") && rejection.message.includes("'emappend'");
+      // EMAPPEND takes a stream id such as "metadata" for an option, and then fails with INVALIDARG.
+      if (!isDenied && !hasCode(rejection, "INVALIDARG")) throw error;
+      if (isDenied) appendMany.suspend();
+      return this.transact(call, mayBeStored);
+    }
+  }
+
+  /** Returns an EMAPPEND if the batch only appends to the one stream that has a condition. */
+  private appendManyCommand(): Command | undefined {
+    if (this.conditions.size !== 1 || this.writes.length > MAX_EVENTS_PER_COMMAND) return undefined;
+    const [[stream, { exists, partitionKey }]] = this.conditions;
+    const onlyAppends = this.writes.every((write) => write.isAppend && write.stream === stream);
+    if (!onlyAppends || partitionKey === undefined) return undefined;
+    const command: Command = ["EMAPPEND", partitionKey];
+    for (const append of this.writeCommands()) command.push(...append.slice(1));
+    if (exists) command.push("IF_EXISTS");
+    return command;
+  }
+
+  private async transact(call: Call, mayBeStored = false): Promise<Map<string, bigint>> {
     const checks = this.checkCommands();
-    const replies = await call.transact([...checks, ...this.writeCommands()]);
+    const replies = await call.transact([...checks, ...this.writeCommands()], mayBeStored);
     const versions = new Map<string, bigint>();
     this.writes.forEach(({ stream, isAppend }, i) => {
       const reply = replies[checks.length + i];

@@ -39,6 +39,10 @@ export class Call {
     }
   }
 
+  get shortcuts(): Channel["shortcuts"] {
+    return this.channel.shortcuts;
+  }
+
   /** Fails the running and all later requests. The owner of a call must end the call. */
   end(reason: unknown = "the call has ended"): void {
     if (this.ending) return;
@@ -75,9 +79,14 @@ export class Call {
     return this.sendWrites([command], false);
   }
 
-  /** Sends a transaction whose writes have event ids, and returns the reply to each command. */
-  transact(commands: readonly Command[]): Promise<Reply[]> {
-    return this.sendWrites([["MULTI"], ...commands, ["EXEC"]], true) as Promise<Reply[]>;
+  /**
+   * Sends a transaction whose writes have event ids, and returns the reply to each command.
+   * `mayBeStored` says that another command may have stored these writes already.
+   */
+  transact(commands: readonly Command[], mayBeStored = false): Promise<Reply[]> {
+    return this.sendWrites([["MULTI"], ...commands, ["EXEC"]], true, mayBeStored) as Promise<
+      Reply[]
+    >;
   }
 
   /** Waits before a further attempt. Throws with the given cause if the call ends first. */
@@ -92,9 +101,12 @@ export class Call {
     return this.pause("the node lags, or the stream's last event is lost");
   }
 
-  private async sendWrites(commands: readonly Command[], isTransaction: boolean): Promise<Reply> {
+  private async sendWrites(
+    commands: readonly Command[],
+    isTransaction: boolean,
+    mayBeStored = false,
+  ): Promise<Reply> {
     let failure: SierraError | undefined;
-    let mayBeStored = false;
     while (!this.ending) {
       const connection = this.channel.connection();
       let isSent = false;

@@ -1,6 +1,7 @@
 import type { RedisClientType } from "redis";
 import { Connection } from "./connection.js";
 import { Endpoints } from "./endpoints.js";
+import { Shortcut } from "./shortcut.js";
 
 /** A client from `createClient` of node-redis, with any version, options and modules. */
 export interface RedisClient {
@@ -12,6 +13,8 @@ const channelsOfClients = new WeakMap<RedisClient, Channel>();
 
 /** A connection that is opened on demand, and replaced after a failure. */
 export class Channel {
+  readonly shortcuts = { consistentScan: new Shortcut(), appendMany: new Shortcut() };
+
   private current?: Connection;
 
   /** `blockMs` is how long the server may hold back a reply on purpose. */

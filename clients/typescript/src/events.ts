@@ -61,11 +61,17 @@ export const FEED_FIELDS = ["FIELDS", `${COLUMNS.length + 1}`, ...COLUMNS, "stre
 
 const NO_BYTES = Buffer.alloc(0);
 
+/** Returns a UUIDv7. The server skips its older indexes when it checks that such an id is new. */
+export function newEventId(): string {
+  const millis = Math.max(0, Math.floor(Date.now())).toString(16).padStart(12, "0");
+  return `${millis.slice(0, 8)}-${millis.slice(8)}-7${randomUUID().slice(15)}`;
+}
+
 /** Returns the arguments of an event, with an id that makes its retries idempotent. */
 export function encodeEvent(event: NewEvent, defaultMetadata: unknown): Command {
   const { name, data, metadata = defaultMetadata, id } = event;
   if (name === undefined) throw new TypeError("an event must be an object with a name");
-  const words: Command = [String(name), "EVENT_ID", String(id ?? randomUUID())];
+  const words: Command = [String(name), "EVENT_ID", String(id ?? newEventId())];
   if (data !== undefined) words.push("PAYLOAD", encodeValue(data));
   if (metadata !== undefined) words.push("METADATA", encodeValue(metadata));
   return words;

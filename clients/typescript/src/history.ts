@@ -1,7 +1,8 @@
 import { checkCount } from "./arguments.js";
 import type { Call } from "./call.js";
+import { hasCode } from "./errors.js";
 import { type Row, SCAN_FIELDS } from "./events.js";
-import { type Command, EMPTY, field, versionOf } from "./protocol.js";
+import { type Command, EMPTY, field, type Reply, versionOf } from "./protocol.js";
 
 const PAGE_SIZE = 1000;
 
@@ -18,6 +19,8 @@ export interface StreamState {
   readonly version: bigint;
   /** Whether the stream had events. A deletion changes this, but not the version. */
   readonly exists: boolean;
+  /** Only a consistent scan reports the key. */
+  readonly partitionKey?: string;
 }
 
 /** A range of a stream, up to the version that the partition's leader has reported. */
@@ -26,7 +29,7 @@ export interface History extends StreamState {
   readonly isComplete: boolean;
 }
 
-/** The reply to one round trip. All but `leaderVersion` can come from a lagging replica. */
+/** The reply to one round trip. Without CONSISTENT, all but `leaderVersion` can be stale. */
 interface Scan {
   leaderVersion: bigint;
   replicaVersion: bigint;
@@ -36,6 +39,7 @@ interface Scan {
   oldest: bigint;
   rows: Row[];
   hasMore: boolean;
+  partitionKey?: string;
 }
 
 /** Reads a range. Given an earlier history of that range, fetches only the later events. */
@@ -68,7 +72,7 @@ export async function readHistory(
       const expectedCount = version - max(skipped, scan.begins - 1n);
       const isForeignVersion = after !== EMPTY && (after < scan.begins || after > version);
       const isComplete = remaining.length >= expectedCount && !isForeignVersion;
-      return { version, exists, rows: remaining, isComplete };
+      return { version, exists, partitionKey: scan.partitionKey, rows: remaining, isComplete };
     }
     if (!scan.hasMore) await call.awaitReplica();
     scan = await scanAfter(call, stream, position);
@@ -83,15 +87,14 @@ export async function readVersions(call: Call, streams: readonly string[]): Prom
 
 function scanFirst(call: Call, stream: string, after: bigint, last?: number): Promise<Scan> {
   if (last !== undefined) return scanLast(call, stream, last);
-  return after === EMPTY ? scanFromStart(call, stream) : scanAfter(call, stream, after);
+  if (after !== EMPTY) return scanAfter(call, stream, after);
+  const command = scanCommand(stream, "0", "+", PAGE_SIZE);
+  return scanConsistently(call, command, () => scanFromStart(call, stream, command));
 }
 
 /** Omits ESLIFE, because a stream that has version 0 was neither trimmed nor deleted. */
-async function scanFromStart(call: Call, stream: string): Promise<Scan> {
-  const [version, page] = await call.read([
-    ["ESVER", stream],
-    scanCommand(stream, "0", "+", PAGE_SIZE),
-  ]);
+async function scanFromStart(call: Call, stream: string, command: Command): Promise<Scan> {
+  const [version, page] = await call.read([["ESVER", stream], command]);
   const rows = field(page, "events") as Row[];
   const isIntact = rows.at(0)?.[0] === 0;
   // Any other stream with events needs a further scan, which includes ESLIFE.
@@ -118,18 +121,41 @@ async function scanLast(call: Call, stream: string, count: number): Promise<Scan
   return { ...scan, rows: reachesBack ? rows : [] };
 }
 
-async function scanPage(
+function scanPage(
   call: Call,
   stream: string,
   start: string,
   end: string,
   count: number,
 ): Promise<Scan> {
-  const [version, life, page] = await call.read([
-    ["ESVER", stream],
-    ["ESLIFE", stream],
-    scanCommand(stream, start, end, count),
-  ]);
+  const command = scanCommand(stream, start, end, count);
+  return scanConsistently(call, command, async () => {
+    const [version, life, page] = await call.read([["ESVER", stream], ["ESLIFE", stream], command]);
+    return decodeScan(version, life, page);
+  });
+}
+
+/** Scans with the option CONSISTENT, or uses the fallback for a node before 0.9.0. */
+async function scanConsistently(
+  call: Call,
+  command: Command,
+  fallback: () => Promise<Scan>,
+): Promise<Scan> {
+  const { consistentScan } = call.shortcuts;
+  if (!consistentScan.isAvailable) return fallback();
+  try {
+    const [page] = await call.read([[...command, "CONSISTENT"]]);
+    return decodeScan(field(page, "last_version"), page, page);
+  } catch (error) {
+    const isUnknownOption =
+      hasCode(error, "INVALIDARG") && error.message.includes("or end of input");
+    if (!isUnknownOption) throw error;
+    consistentScan.suspend();
+    return fallback();
+  }
+}
+
+function decodeScan(version: Reply, life: Reply, page: Reply): Scan {
   return {
     leaderVersion: versionOf(version),
     replicaVersion: versionOf(field(life, "last_version")),
@@ -137,6 +163,7 @@ async function scanPage(
     oldest: versionOf(field(life, "first_version")),
     rows: field(page, "events") as Row[],
     hasMore: Boolean(field(page, "has_more")),
+    partitionKey: field(page, "partition_key")?.toString(),
   };
 }
 

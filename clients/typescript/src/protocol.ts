@@ -10,7 +10,9 @@ export const EMPTY = -1n;
 export function field(reply: Reply, key: string): Reply {
   const map = reply as Reply[];
   for (let i = 0; i < map.length; i += 2) {
-    if (map[i]?.toString() === key) return map[i + 1];
+    const name = map[i] as Buffer | string;
+    // Keys are ASCII, so the length rules out most of them without decoding.
+    if (name.length === key.length && name.toString() === key) return map[i + 1];
   }
   return null;
 }

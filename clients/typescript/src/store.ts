@@ -1,4 +1,3 @@
-import { randomUUID } from "node:crypto";
 import { appendEvents } from "./append.js";
 import { Call } from "./call.js";
 import { Channel, type RedisClient } from "./channel.js";
@@ -6,7 +5,7 @@ import { type Decision, type Outcome, runDecision } from "./decision.js";
 import type { Handler } from "./dispatcher.js";
 import { type ConnectionOptions, Endpoints } from "./endpoints.js";
 import { SierraError } from "./errors.js";
-import { decodeEvents, encodeEvent, type Event, type NewEvent } from "./events.js";
+import { decodeEvents, encodeEvent, type Event, type NewEvent, newEventId } from "./events.js";
 import { followFeed, type FollowOptions, type Page, Poller } from "./feed.js";
 import { type Range, readHistory } from "./history.js";
 import { parse, type Parser, type Stored } from "./json.js";
@@ -158,7 +157,7 @@ export class Store<E extends NewEvent = NewEvent> {
 
   /** Permanently erases a stream's contents and snapshots. Returns the number of events. */
   async erase(stream: string, options: CallOptions = {}): Promise<number> {
-    const command = ["EERASE", String(stream), "-", "+", "EVENT_ID", randomUUID()];
+    const command = ["EERASE", String(stream), "-", "+", "EVENT_ID", newEventId()];
     const reply = await this.withCall(options, (call) => call.write(command));
     return Number(field(reply, "events"));
   }

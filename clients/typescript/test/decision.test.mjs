@@ -13,15 +13,20 @@ describe("round trips", () => {
   });
 
   for (const length of [1, 12]) {
-    test(`a decision on ${length} streams takes two`, async (t) => {
-      const { store, node } = await setUp(t);
-      node.rows = [row(0)];
-      await store.decide(async (tx) => {
-        await Promise.all(Array.from({ length }, (_, i) => tx.read(`a${i}`)));
-        tx.append("a0", ADDED);
+    for (const release of ["0.8.0", "0.9.0"]) {
+      test(`a decision on ${length} streams takes two with ${release}`, async (t) => {
+        const { store, node } = await setUp(t);
+        node.isUpgraded = release === "0.9.0";
+        await store.read("a"); // detects the release
+        node.roundTrips.length = 0;
+        node.rows = [row(0)];
+        await store.decide(async (tx) => {
+          await Promise.all(Array.from({ length }, (_, i) => tx.read(`a${i}`)));
+          tx.append("a0", ADDED);
+        });
+        assert.equal(node.roundTrips.length, 2);
       });
-      assert.equal(node.roundTrips.length, 2);
-    });
+    }
   }
 
   test("a server that hides its version gets an empty transaction first", async (t) => {

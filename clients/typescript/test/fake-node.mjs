@@ -10,6 +10,8 @@ export const DISCONNECT = Symbol("closes the connection");
 /** The reply to the EXEC with which a new connection tests its permissions. */
 export const LOGIN_PROBE = [];
 
+const UNKNOWN_OPTION = new Error("INVALIDARG unexpected string: expected FORMAT or end of input");
+
 /** Returns an event as ESCAN and EFEED do. */
 export function row(
   version,
@@ -43,6 +45,9 @@ export class FakeNode {
   sockets = new Set();
   /** The events of every stream. Appends do not change them. */
   rows = [];
+  /** Whether the node plays 0.9.0. Otherwise it rejects consistent scans, and only counts them. */
+  isUpgraded = false;
+  rejectedScans = 0;
 
   static async start(t, script = {}) {
     const node = new FakeNode();
@@ -68,8 +73,13 @@ export class FakeNode {
     socket.setEncoding("utf8").on("data", (text) => {
       session.input += text;
       const commands = takeCommands(session);
-      this.roundTrips.push(commands);
+      this.roundTrips.push(commands.filter((command) => !this.#rejects(command)));
       for (const command of commands) {
+        if (this.#rejects(command)) {
+          this.rejectedScans++;
+          if (!session.isSilent) socket.write(encode(UNKNOWN_OPTION, session.resp));
+          continue;
+        }
         const defaultReply = this.#execute(command, session);
         const reply = script[command[0]]?.(command) ?? defaultReply;
         session.isSilent ||= reply === SILENCE;
@@ -77,6 +87,10 @@ export class FakeNode {
         else if (!session.isSilent) socket.write(encode(reply, session.resp));
       }
     });
+  }
+
+  #rejects(command) {
+    return !this.isUpgraded && command.at(-1) === "CONSISTENT";
   }
 
   #execute(command, session) {
@@ -92,7 +106,7 @@ export class FakeNode {
     return queued.map((each) => this.#reply(each));
   }
 
-  #reply([name, , start]) {
+  #reply([name, , start, ...options]) {
     const last = this.rows.at(-1)?.[0] ?? null;
     switch (name) {
       case "COMMAND":
@@ -102,7 +116,16 @@ export class FakeNode {
       case "ESLIFE":
         return { begins: 0, first_version: this.rows[0]?.[0] ?? null, last_version: last };
       case "ESCAN":
-        return { has_more: 0, events: this.rows.filter(([version]) => version >= Number(start)) };
+        return {
+          has_more: 0,
+          events: this.rows.filter(([version]) => version >= Number(start)),
+          ...(options.includes("CONSISTENT") && {
+            ...this.#reply(["ESLIFE"]),
+            partition_key: "key",
+          }),
+        };
+      case "EMAPPEND":
+        return { events: [this.#reply(["EAPPEND"])] };
       case "EAPPEND":
         return { stream_version: (last ?? -1) + 1 };
       case "EFEED":

@@ -158,6 +158,14 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     );
   });
 
+  test("a decision appends to a stream named like an option", async () => {
+    const { result, versions } = await store.execute(async (tx) => {
+      tx.append("metadata", ADDED, ADDED);
+      return (await tx.read("metadata")).length;
+    });
+    assert.deepEqual(versions, { metadata: BigInt(result + 1) });
+  });
+
   test("a deadline fires, and reaches a follower", async () => {
     await store.decide(async (tx) => {
       await tx.read(stream);

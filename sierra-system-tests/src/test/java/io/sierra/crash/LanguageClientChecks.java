@@ -75,7 +75,7 @@ final class LanguageClientChecks {
 
     void lostReplies() throws IOException, InterruptedException {
         loseReply("append lost-@ any 1", "EAPPEND", 0, "0");
-        loseReply("decide append 1 lost-@", "EAPPEND", 2, "2");
+        loseReply("decide append 1 lost-@", "EMAPPEND", 2, "2");
         loseReply("decide deadline 1 lost-@", "ELATER", 4, "4");
         loseReply("decide deadline,append 1 lost-@", "ELATER", 7, "6");
         loseReply("append lost-@ 8 2", "EAPPEND", 10, "10");
@@ -97,18 +97,25 @@ final class LanguageClientChecks {
         }
     }
 
-    /** Answers the reads that a replica serves from a shorter stream. */
+    /** Plays a lagging 0.8.0 node, which rejects CONSISTENT, by reading from a shorter stream. */
     void laggingNode() throws IOException, InterruptedException {
         start("append leader-@ any 3").returns("2");
         start("append replica-@ any 1").returns("0");
         String leader = driver.own("leader-@");
         String replica = driver.own("replica-@");
+        List<String> option = List.of("ESCAN", "CONSISTENT");
         try (CommandProxy proxy = new CommandProxy(List.of(server))) {
             proxy.redirect(
-                    Map.of(List.of("ESLIFE", leader), replica, List.of("ESCAN", leader), replica));
+                    Map.of(
+                            option,
+                            "UNKNOWN",
+                            List.of("ESLIFE", leader),
+                            replica,
+                            List.of("ESCAN", leader),
+                            replica));
             DriverJob job = driver.start(proxy.address(), "decide nothing 1 leader-@");
-            proxy.await("ESCAN", 2);
-            proxy.redirect(Map.of(List.of("ESCAN", leader), replica));
+            proxy.await("ESCAN", 3);
+            proxy.redirect(Map.of(option, "UNKNOWN", List.of("ESCAN", leader), replica));
             proxy.await("ESCAN", proxy.count("ESCAN") + 3);
             call("EAPPEND leader-@ Other"); // the replica never catches up completely
             start("append replica-@ any 2").returns("2");
@@ -118,7 +125,7 @@ final class LanguageClientChecks {
 
     void silentServer() throws IOException, InterruptedException {
         try (CommandProxy proxy = new CommandProxy(List.of(server))) {
-            proxy.loseRepliesFrom("EAPPEND");
+            proxy.loseRepliesFrom("EMAPPEND");
             // On a slow machine, a short timeout can pass before the write.
             for (int seconds = 1; ; seconds *= 2) {
                 DriverJob job =
@@ -130,7 +137,7 @@ final class LanguageClientChecks {
                     break;
                 }
                 job.ends("not stored");
-                require(proxy.count("EAPPEND") == 0, "%s has sent its write", job);
+                require(proxy.count("EMAPPEND") == 0, "%s has sent its write", job);
             }
             proxy.loseRepliesFrom("EFEED");
             DriverJob feed = driver.start(proxy.address(), "follow  silent-@");
@@ -149,8 +156,13 @@ final class LanguageClientChecks {
         try (CommandProxy proxy = new CommandProxy(List.of(server))) {
             String user = driver.own("@:any") + "@" + proxy.address();
             driver.start(user, "decide append 1 denied-@").ends("NOPERM");
-            require(proxy.count("EAPPEND") == 1, "%s", driver.own("@ has retried after NOPERM"));
+            require(
+                    proxy.count("EMAPPEND") + proxy.count("EAPPEND") == 1,
+                    "%s",
+                    driver.own("@ has retried after NOPERM"));
             driver.start(user, "work denied-@ a").ends("NOPERM");
+            call("ACL SETUSER @ -emappend");
+            driver.start(user, "decide append 2 allowed-multi-@").returns("0", "1");
             call("ACL SETUSER @ -multi");
             driver.start(user, "decide append 1 allowed-@").ends("NOPERM");
             start("read allowed-@").returns();

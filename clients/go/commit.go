@@ -1,0 +1,61 @@
+package sierradb
+
+import (
+	"errors"
+	"slices"
+	"strings"
+)
+
+// maxEventsPerCommand limits EMAPPEND. The server disconnects after an oversized command, whereas it rejects an
+// oversized transaction with an error.
+const maxEventsPerCommand = 100
+
+// storeWrites sends the writes as one EMAPPEND if possible, or else as a transaction with the same event ids.
+func (tx *Tx) storeWrites() (map[string]int64, error) {
+	if !tx.fitsAppendMany() || !tx.store.cluster.appendMany.isAvailable() {
+		return tx.store.commit(tx.ctx, tx.checks(), tx.writes)
+	}
+	versions, err := tx.appendMany()
+	rejection, rejected := errors.AsType[*Error](err)
+	switch {
+	case rejected && rejection.Code == "NOPERM" && strings.Contains(rejection.Message, "'emappend'"):
+		tx.store.cluster.appendMany.suspend()
+	case rejected && rejection.Code == "INVALIDARG": // EMAPPEND takes a stream id such as "metadata" for an option
+	default:
+		return versions, err
+	}
+	mayBeStored := isRetryTimeout(err) // wraps a rejection that has followed an unknown outcome
+	return tx.store.resumeCommit(tx.ctx, mayBeStored, tx.checks(), tx.writes)
+}
+
+// fitsAppendMany reports whether the decision only appends to the one stream that it has read.
+func (tx *Tx) fitsAppendMany() bool {
+	if len(tx.reads) == 0 || tx.reads[0].key == "" || len(tx.writes) > maxEventsPerCommand {
+		return false
+	}
+	first := tx.reads[0]
+	return !slices.ContainsFunc(tx.reads, func(read observation) bool { return read != first }) &&
+		!slices.ContainsFunc(tx.writes, func(w write) bool { return !w.isAppend() || w.stream != first.stream })
+}
+
+func (tx *Tx) appendMany() (map[string]int64, error) {
+	read := tx.reads[0]
+	words := command{"EMAPPEND", read.key}
+	for _, w := range tx.writes {
+		words = w.appendArguments(words)
+	}
+	if read.exists {
+		words = append(words, "IF_EXISTS")
+	}
+	reply, err := tx.store.write(tx.ctx, words)
+	if err != nil {
+		return nil, err
+	}
+	var d decoder
+	events := d.tuple(d.field(reply, "events"), len(tx.writes))
+	version := d.integer(d.field(events[len(events)-1], "stream_version"))
+	if d.err != nil {
+		return nil, &RetryTimeoutError{OutcomeUnknown: true, cause: d.err}
+	}
+	return map[string]int64{read.stream: version}, nil
+}

@@ -1,0 +1,17 @@
+const SUSPENSION_MS = 60_000;
+
+/**
+ * A command that replaces several others, and is suspended if the server rejects it. A suspension
+ * expires, because releases and permissions change.
+ */
+export class Shortcut {
+  private resumesAt?: number;
+
+  get isAvailable(): boolean {
+    return this.resumesAt === undefined || performance.now() >= this.resumesAt;
+  }
+
+  suspend(): void {
+    this.resumesAt = performance.now() + SUSPENSION_MS;
+  }
+}
