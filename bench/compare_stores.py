@@ -1,4 +1,4 @@
-"""Compares SierraDB with Redis, PostgreSQL, NATS and UmaDB, and prints the tables of
+"""Compares SierraDB with Redis, PostgreSQL, NATS, UmaDB and Tephra, and prints the tables of
 docs/internals/benchmarks.md. Needs Linux. The first run installs the other stores with
 bench/install-peers."""
 
@@ -20,6 +20,7 @@ import group_outage
 import large_stores
 import rebuilds
 import recovery
+import transactions
 import transfers
 from aggregates import Aggregates, Build
 from stores import ROOT, STREAMS, Nats, PostgreSql, Redis, RespStore, Sierra, Store, UmaDb, extract, run
@@ -99,6 +100,18 @@ def measure_consumers(work: Path, cleanup: ExitStack, options: argparse.Namespac
         counted("50 consumers, 100 at a time", lambda store, count: store.consume(50, 100, count), options.seconds),
     ]
     compare("Entries consumed/s", stores, consumers, options)
+
+
+def measure_follow(work: Path, cleanup: ExitStack, options: argparse.Namespace) -> None:
+    def delay(store: Store) -> Mapping[str, float]:
+        client = ("env", f"PYTHONPATH={ROOT}/clients/python", "python3", "-B", ROOT / "bench/follow_in_python.py")
+        median, p99 = run(*client, store.name.split()[0], store.port, options.seconds).split()
+        return {"Median": float(median), "p99": float(p99)}
+
+    sierra = Sierra(work / "sierra", options.port, cleanup, options.launcher)
+    sierra.background_delay_seconds = 0  # too few appends to seal a segment
+    stores = [sierra, Redis(work / "redis", options.port + 10, cleanup)]
+    compare("Delay from an append to a waiting consumer, in µs", stores, [delay], options)
 
 
 def measure_enrollment(work: Path, cleanup: ExitStack, options: argparse.Namespace) -> None:
@@ -194,18 +207,28 @@ SECTIONS: dict[str, Callable[[Path, ExitStack, argparse.Namespace], None]] = {
     **transfers.SECTIONS,
     **recovery.SECTIONS,
     **decisions.SECTIONS,
+    "tephra": transactions.measure_tephra,
+    "builds": transactions.measure_builds,
+    "follow": measure_follow,
     "outage": measure_outage,
     "kafka": measure_kafka,
 }
 PAGE_SECTIONS = ["sustained", "large-loads", "large-ids", "large-commands", *compressed_stores.SECTIONS, *PEER_SECTIONS]
 PAGE_SECTIONS += [*rebuilds.SECTIONS, *transfers.SECTIONS, *recovery.SECTIONS, *decisions.SECTIONS, "outage", "kafka"]
+PAGE_SECTIONS += ["tephra", "follow"]
+
+# The group of bench/install-peers that a section needs in addition to "loads".
+PEER_GROUPS = {"appends": "appends", "cluster": "appends", "tephra": "tephra", "builds": "tephra"}
 
 
 def prepare(peers: Path, sections: Sequence[str]) -> None:
     """Installs the stores that the sections need, builds the load generator, and sets PATH."""
-    for group in ["loads", "appends"] if {"appends", "cluster"} & set(sections) else ["loads"]:
+    for group in ["loads", *sorted({PEER_GROUPS[section] for section in sections if section in PEER_GROUPS})]:
+        sources = [ROOT / "bench/install-peers"]
+        if group == "tephra":
+            sources += [*ROOT.glob("bench/load/Cargo.*"), *ROOT.glob("bench/load/src/*.rs")]
         installed = peers / f"installed-{group}"
-        if not installed.exists() or installed.stat().st_mtime < (ROOT / "bench/install-peers").stat().st_mtime:
+        if not installed.exists() or installed.stat().st_mtime < max(source.stat().st_mtime for source in sources):
             subprocess.run([ROOT / "bench/install-peers", peers, group], stdout=sys.stderr, check=True)
     run("cc", "-O2", "-o", peers / "bin/aggregate-client", ROOT / "bench/aggregate-client.c")
     os.environ["PATH"] = f"{peers}/bin:{peers}/python/bin:{peers}/conda/bin:{os.environ['PATH']}"
@@ -243,7 +266,7 @@ def main() -> None:
     add("--peers", type=Path, default=ROOT / "target/peers", help="where to install the stores")
     add("--port", type=int, default=19100, help="first of 50 loopback ports")
     add("--no-wait", dest="wait", action="store_false", help="do not wait for background work")
-    add("--events", type=int, default=2_000_000, help="events of the section rebuild")
+    add("--events", type=int, default=2_000_000, help="events that the sections rebuild and tephra read")
     add("--history", type=int, default=5_000_000, help="events of the sections transfer and recovery")
     large_stores.add_options(parser)
     options = parser.parse_args()
@@ -252,8 +275,9 @@ def main() -> None:
             parser.error(f"--{name.replace('_', '-')} must be positive")
 
     sections = options.only or list(PEER_SECTIONS | BASELINE_SECTIONS if options.baseline else PEER_SECTIONS)
-    if not options.baseline and BASELINE_SECTIONS.keys() & sections:
-        parser.error(f"the sections {' and '.join(BASELINE_SECTIONS)} need --baseline")
+    for section in (*BASELINE_SECTIONS, "builds"):
+        if section in sections and not options.baseline:
+            parser.error(f"the section {section} needs --baseline")
 
     prepare(options.peers.resolve(), sections)
     started = time.monotonic()

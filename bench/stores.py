@@ -289,3 +289,13 @@ class UmaDb(Store):
 
     def append(self, clients: int, in_flight: int, count: int) -> float:
         return float(run("append-umadb", f"http://{HOST}:{self.port}", clients, in_flight, count))
+
+
+class Tephra(Store):
+    def __init__(self, directory: Path, port: int, cleanup: ExitStack) -> None:
+        super().__init__(directory, port, cleanup)
+        # The server has no option that prints its version.
+        self.name = "Tephra " + extract(r"\ntephra=(\S+)", (ROOT / "bench/install-peers").read_text())
+        server = ("tephra-server", "--bind", f"{HOST}:{port}")
+        self.launch(port, *server, "--data-dir", "data", "--log", "error")
+        retry(lambda: run(*server, "--healthcheck"))
