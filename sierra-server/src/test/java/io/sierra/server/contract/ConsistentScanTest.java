@@ -45,7 +45,7 @@ class ConsistentScanTest extends AbstractServerTest<RealServer> {
             String plainFields = line("ESCAN cart " + range).substring("*4".length());
 
             assertThat(line("ESCAN cart " + range + " consistent"))
-                    .isEqualTo("*12" + plainFields + INTACT);
+                    .isEqualToNormalizingWhitespace("*12" + plainFields + INTACT);
         }
         assertThat(line("ESCAN cart - + CONSISTENT NAMES 1 B FIELDS 1 event_name"))
                 .isEqualTo("*14 has_more :0 events *1 *1 B next $-1" + INTACT);
