@@ -20,7 +20,7 @@ final class SourceRulesTest {
                     "sierra-storage",
                     197,
                     "sierra-cluster",
-                    121,
+                    126,
                     "sierra-server",
                     97);
 
