@@ -77,8 +77,11 @@ final class OfflineReplicaTest {
             assertThat(formerLeader.localFailureOf(partition))
                     .isInstanceOf(Failure.PartitionFailed.class);
             var _ = append(intact);
-            TestCluster.await("the subscriber has all events", () -> subscriber.events.size() == 3);
+            TestCluster.await(
+                    "the subscriber has all events",
+                    () -> subscriber.events.size() >= 3 || !subscriber.failures.isEmpty());
             assertThat(subscriber.failures).isEmpty();
+            assertThat(subscriber.events).hasSize(3);
 
             cluster.stop(first);
             EventId last = append(intact);

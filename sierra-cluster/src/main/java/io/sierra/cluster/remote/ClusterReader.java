@@ -38,6 +38,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -56,6 +57,7 @@ final class ClusterReader implements EventReader {
     private final KnownPartitions known;
     private final @Nullable RemoteReadClient others;
     private final Duration timeout;
+    private final IntConsumer onEndAdvanced;
     private final EventReader nearby;
     private final EventReader withoutRetries;
     private final @Nullable PrefetchedScans prefetched;
@@ -67,13 +69,15 @@ final class ClusterReader implements EventReader {
             IntFunction<@Nullable Failure> storeFailures,
             KnownPartitions known,
             RemoteReadClient others,
-            Duration timeout) {
+            Duration timeout,
+            IntConsumer onEndAdvanced) {
         this.partitioning = partitioning;
         this.store = store;
         this.storeFailures = storeFailures;
         this.known = known;
         this.others = others;
         this.timeout = timeout;
+        this.onEndAdvanced = onEndAdvanced;
         this.prefetched = null;
         this.nearby = new ClusterReader(this, /* others= */ null, Duration.ZERO, null);
         this.withoutRetries = new ClusterReader(this, others, Duration.ZERO, null);
@@ -91,6 +95,7 @@ final class ClusterReader implements EventReader {
         this.known = parent.known;
         this.others = others;
         this.timeout = timeout;
+        this.onEndAdvanced = parent.onEndAdvanced;
         this.prefetched = prefetched;
         this.nearby = others == null ? this : parent.nearby;
         this.withoutRetries =
@@ -617,7 +622,9 @@ final class ClusterReader implements EventReader {
                 return false;
             }
             // A client that has seen an event must also see it when scanning the partition.
-            var _ = known.raiseEnd(page.partitionId(), page.partitionSequence() + 1);
+            if (known.raiseEnd(page.partitionId(), page.partitionSequence() + 1)) {
+                onEndAdvanced.accept(page.partitionId());
+            }
             var _ = visitor.onEvent(page);
             return true;
         }

@@ -139,7 +139,15 @@ public final class RemotePartitions implements AutoCloseable {
                         erasures,
                         partitionCount,
                         sender);
-        this.reader = new ClusterReader(partitioning, store, failures, known, others, timeout);
+        this.reader =
+                new ClusterReader(
+                        partitioning,
+                        store,
+                        failures,
+                        known,
+                        others,
+                        timeout,
+                        id -> listener.onEnd(id));
     }
 
     public void beginIncarnation(Member member) {

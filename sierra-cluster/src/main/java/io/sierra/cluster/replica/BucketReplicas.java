@@ -470,6 +470,9 @@ final class BucketReplicas {
             if (replica.noteLeader()) {
                 table.setView(replica.partitionId(), replica.view());
                 table.setLeader(replica.partitionId(), replica.leader());
+            } else if (replica.hasReconfiguredSince(table.viewOf(replica.partitionId()))) {
+                // If this replica goes offline, its reads must find the voters that it has added.
+                table.setView(replica.partitionId(), replica.view());
             }
         }
         if (hasCommitted) {

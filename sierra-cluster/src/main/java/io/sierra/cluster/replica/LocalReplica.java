@@ -183,6 +183,11 @@ final class LocalReplica implements ReplicaActions {
         return true;
     }
 
+    /** Returns true if this replica leads, and its configuration differs from that of a view. */
+    boolean hasReconfiguredSince(PartitionView view) {
+        return log.configurationIndex() != view.configurationIndex() && self.equals(lastLeader);
+    }
+
     /** Returns the leader as of the last {@link #noteLeader}. */
     @Nullable Member leader() {
         return lastLeader;

@@ -235,6 +235,26 @@ final class ForwardedReadsTest {
     }
 
     @Test
+    void eventFoundBeyondTheKnownEnd_wakesTheSubscriptions() throws IOException {
+        List<Integer> advanced = new ArrayList<>();
+        nodes.getFirst()
+                .listen(
+                        new RemotePartitions.Listener() {
+                            @Override
+                            public void onEnd(int partitionId) {
+                                advanced.add(partitionId);
+                            }
+                        });
+        assertThat(routeAt(0)).isEqualTo(Route.ONLINE);
+        isOffline = true;
+
+        assertThat(reader().get(append(1, 5, null), _ -> true)).isTrue();
+        nodes.getFirst().onEnd(PARTITION, 6);
+
+        assertThat(advanced).containsExactly(PARTITION);
+    }
+
+    @Test
     void searchWithoutMatch_succeedsWhileEachNodeHasAnotherPartitionOffline() throws IOException {
         assertThat(routeAt(0)).isEqualTo(Route.ONLINE);
         stores.get(0).reportDamage(PARTITION, "a bad sector");
