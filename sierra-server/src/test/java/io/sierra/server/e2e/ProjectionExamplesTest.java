@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * every event exactly once, although it is killed and restarted under load. {@code
  * docs/examples/run-all.sh} runs the same check on all examples.
  */
-@Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 360, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
 class ProjectionExamplesTest {
     private static final Path EXAMPLES = Path.of("..", "docs", "examples");

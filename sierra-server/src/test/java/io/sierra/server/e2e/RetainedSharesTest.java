@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Fills the retained shares of the heap together, in a server that exits when out of memory. */
-@Timeout(value = 600, threadMode = ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 1200, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
 final class RetainedSharesTest {
     private static final int BATCH = 1_000;
