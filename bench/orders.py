@@ -7,7 +7,7 @@ import signal
 import time
 from array import array
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import NamedTuple
 
@@ -75,8 +75,8 @@ def evict(files: Iterable[Path]) -> None:
 def cache(files: Iterable[Path], cleanup: ExitStack) -> None:
     """Locks files in the page cache, because some hosts evict idle pages even while memory is free."""
     for path in files:
-        if path.stat().st_size:
-            with path.open("rb") as file:
+        with suppress(FileNotFoundError), path.open("rb") as file:  # a running server deletes merged indexes
+            if os.fstat(file.fileno()).st_size:
                 cleanup.enter_context(mmap.mmap(file.fileno(), 0, mmap.MAP_SHARED | MAP_LOCKED, mmap.PROT_READ))
 
 
