@@ -18,8 +18,14 @@ public final class UuidParser {
 
     private static final String URN_PREFIX = "urn:uuid:";
 
-    /** Boundaries of the groups of 8, 4, 4, 4 and 12 digits, not counting hyphens. */
-    private static final int[] GROUP_STARTS = {0, 8, 12, 16, 20, 32};
+    /** The value of each hexadecimal digit, indexed by its unsigned byte, or else -1. */
+    private static final byte[] DIGITS = new byte[256];
+
+    static {
+        for (int c = 0; c < DIGITS.length; c++) {
+            DIGITS[c] = (byte) (HexFormat.isHexDigit(c) ? HexFormat.fromHexDigit(c) : -1);
+        }
+    }
 
     private UuidParser() {}
 
@@ -57,24 +63,24 @@ public final class UuidParser {
 
     /** Parses five digit groups, {@code gap} characters apart; null if a digit is invalid. */
     private static @Nullable UUID groups(byte[] text, int start, int gap) {
-        long high = 0;
-        long low = 0;
-        for (int group = 0; group < 5; group++) {
-            int offset = start + group * gap;
-            int end = offset + GROUP_STARTS[group + 1];
-            for (int i = offset + GROUP_STARTS[group]; i < end; i++) {
-                if (!HexFormat.isHexDigit(text[i])) {
-                    return null;
-                }
-                long digit = HexFormat.fromHexDigit(text[i]);
-                if (group < 3) {
-                    high = high << 4 | digit;
-                } else {
-                    low = low << 4 | digit;
-                }
-            }
+        long first = number(text, start, 8);
+        long second = number(text, start + 8 + gap, 4);
+        long third = number(text, start + 12 + 2 * gap, 4);
+        long fourth = number(text, start + 16 + 3 * gap, 4);
+        long fifth = number(text, start + 20 + 4 * gap, 12);
+        if ((first | second | third | fourth | fifth) < 0) {
+            return null;
         }
-        return new UUID(high, low);
+        return new UUID(first << 32 | second << 16 | third, fourth << 48 | fifth);
+    }
+
+    /** Parses at most 15 hexadecimal digits. The result is negative if a digit is invalid. */
+    private static long number(byte[] text, int start, int digits) {
+        long value = 0;
+        for (int i = 0; i < digits; i++) {
+            value = value << 4 | DIGITS[Byte.toUnsignedInt(text[start + i])];
+        }
+        return value;
     }
 
     private static String trim(String text) {

@@ -13,14 +13,14 @@ import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.read.ReadHint;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -34,20 +34,16 @@ import org.jspecify.annotations.Nullable;
 final class AppendDeduplicator {
     private final BucketReader reader;
     private final AppendPrefetcher prefetch;
-    private final Map<Key, UncommittedEvent> unconfirmed = new HashMap<>();
 
-    /** Uncommitted events by partition, in log order, which is also the commit order. */
-    private final Map<Integer, Deque<UncommittedEvent>> byPartition = new HashMap<>();
-
-    /** Event ids are unique only within a partition. */
-    private record Key(int partitionId, EventId id) {}
+    /**
+     * The uncommitted events of each partition that has any, in log order, which is also the commit
+     * order. Event ids are unique only within a partition.
+     */
+    private final Map<Integer, SequencedMap<EventId, UncommittedEvent>> uncommitted =
+            new HashMap<>();
 
     private record UncommittedEvent(
-            StagedTransaction transaction, long firstSequence, int eventIndex) {
-        EventId id() {
-            return transaction.ids[eventIndex];
-        }
-    }
+            StagedTransaction transaction, long firstSequence, int eventIndex) {}
 
     AppendDeduplicator(BucketReader reader, AppendPrefetcher prefetch) {
         this.prefetch = prefetch;
@@ -84,41 +80,40 @@ final class AppendDeduplicator {
         for (int i = 0; i < transaction.size(); i++) {
             EventId id = transaction.events().get(i).id();
             if (id != null) {
-                UncommittedEvent pending = new UncommittedEvent(transaction, firstSequence, i);
-                unconfirmed.put(new Key(transaction.partitionId(), id), pending);
-                byPartition
-                        .computeIfAbsent(transaction.partitionId(), _ -> new ArrayDeque<>())
-                        .addLast(pending);
+                uncommitted
+                        .computeIfAbsent(
+                                transaction.partitionId(),
+                                _ -> LinkedHashMap.newLinkedHashMap(transaction.size()))
+                        .putLast(id, new UncommittedEvent(transaction, firstSequence, i));
             }
         }
     }
 
     /** Stops tracking committed events, which the indexes now contain. */
     void forgetCommitted(StreamHeadCache.WatermarkSource confirmed) {
-        if (!unconfirmed.isEmpty()) {
-            byPartition.forEach((partitionId, waiting) ->
-                    forget(partitionId, waiting, confirmed.end(partitionId)));
-        }
-    }
-
-    private void forget(int partitionId, Deque<UncommittedEvent> waiting, long end) {
-        while (!waiting.isEmpty() && waiting.getFirst().firstSequence < end) {
-            UncommittedEvent pending = waiting.removeFirst();
-            unconfirmed.remove(new Key(partitionId, pending.id()));
+        for (var partitions = uncommitted.entrySet().iterator(); partitions.hasNext(); ) {
+            var partition = partitions.next();
+            SequencedMap<EventId, UncommittedEvent> events = partition.getValue();
+            long end = confirmed.end(partition.getKey());
+            if (events.lastEntry().getValue().firstSequence < end) {
+                partitions.remove();
+            } else {
+                while (events.firstEntry().getValue().firstSequence < end) {
+                    events.pollFirstEntry();
+                }
+            }
         }
     }
 
     /** Stops tracking a partition's events, which may have been dropped from its log. */
     void forget(int partitionId) {
-        Deque<UncommittedEvent> waiting = byPartition.get(partitionId);
-        if (waiting != null) {
-            forget(partitionId, waiting, Long.MAX_VALUE);
-        }
+        uncommitted.remove(partitionId);
     }
 
     private @Nullable AppendResult findDuplicate(
             StagedTransaction transaction, EventId id, int index) throws IOException {
-        UncommittedEvent pending = unconfirmed.get(new Key(transaction.partitionId(), id));
+        Map<EventId, UncommittedEvent> ofPartition = uncommitted.get(transaction.partitionId());
+        UncommittedEvent pending = ofPartition == null ? null : ofPartition.get(id);
         if (pending != null) {
             return answerFromUncommitted(transaction, pending);
         }

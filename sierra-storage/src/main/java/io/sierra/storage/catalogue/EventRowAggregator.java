@@ -21,6 +21,7 @@ final class EventRowAggregator {
     private final Int2ObjectHashMap<PartitionCounters> counters = new Int2ObjectHashMap<>();
     private final StreamRowSorter streams = new StreamRowSorter();
     private final List<PackedRowBuffer> sorted = new ArrayList<>();
+    private int unsortedEvents;
     private long firstNanos = Long.MAX_VALUE;
     private long lastNanos = Long.MIN_VALUE;
 
@@ -30,7 +31,7 @@ final class EventRowAggregator {
         lastNanos = Math.max(lastNanos, nanos);
         counters.computeIfAbsent(event.partitionId(), PartitionCounters::new).add(event);
         streams.add(event);
-        if (streams.size() == MAX_UNSORTED) packStreams();
+        if (++unsortedEvents == MAX_UNSORTED) packStreams();
     }
 
     /**
@@ -83,6 +84,7 @@ final class EventRowAggregator {
         counters.clear();
         streams.drainTo(packed::add);
         sorted.add(packed);
+        unsortedEvents = 0;
     }
 
     /** Counts expired events, which are excluded from all other counts. */

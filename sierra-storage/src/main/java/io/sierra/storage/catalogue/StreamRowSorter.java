@@ -8,8 +8,9 @@ import java.util.function.Consumer;
 import org.agrona.collections.IntArrayList;
 
 /**
- * Buffers one encoded stream row per event, and sorts the rows by name. Names tend to differ soon
- * after a common prefix, so they are radix-sorted a few bytes at a time, packed into longs.
+ * Buffers one encoded row for each run of events of one stream, and sorts the rows by name. Names
+ * tend to differ soon after a common prefix, so they are radix-sorted a few bytes at a time, packed
+ * into longs.
  */
 final class StreamRowSorter {
     /** Low bits of a sort key, which hold the row index. The rest holds name bytes and a length. */
@@ -38,6 +39,28 @@ final class StreamRowSorter {
         rows.putLong(event.partitionKeyLeastSignificantBits());
         rows.putLong(event.streamVersion()).putLong(event.timestampNanos());
         rows.putLong(CatalogueRow.weightOf(event.streamVersion()));
+        if (size() > 1) {
+            combineLastRows();
+        }
+    }
+
+    /** Combines the last two rows if they belong to one stream, as in most transactions. */
+    private void combineLastRows() {
+        int olderOffset = offsets.getInt(size() - 2);
+        int newerOffset = offsets.getInt(size() - 1);
+        CatalogueRow older = CatalogueRow.at(rows.array(), olderOffset);
+        CatalogueRow newer = CatalogueRow.at(rows.array(), newerOffset);
+        if (newer.hasKeyOf(older)) {
+            CatalogueRowKind.STREAM.addOlder(newer, older);
+            System.arraycopy(
+                    rows.array(),
+                    newerOffset,
+                    rows.array(),
+                    olderOffset,
+                    newerOffset - olderOffset);
+            rows.position(newerOffset);
+            offsets.popInt();
+        }
     }
 
     private void ensureCapacity(int lengthBytes) {
