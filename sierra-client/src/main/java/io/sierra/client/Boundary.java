@@ -3,6 +3,7 @@ package io.sierra.client;
 import io.sierra.client.CommandHandler.Outcome;
 import io.sierra.client.internal.aggregate.MutationCheck;
 import io.sierra.client.internal.aggregate.StreamReplayer;
+import io.sierra.client.internal.aggregate.StreamTurns;
 import io.sierra.client.internal.aggregate.VersionedState;
 import io.sierra.client.internal.connection.RetryingDispatcher;
 import io.sierra.client.internal.request.AppendRequest;
@@ -15,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +73,20 @@ public final class Boundary<E> {
         streams.forEach(this::requireTag);
         requireTag(writeTo);
         CommandCall<C> call = new CommandCall<>(writeTo, command, id, metadata);
+        try (StreamTurns.Participant turns = events.turns().participant()) {
+            if (streams.contains(writeTo)) {
+                var unused = turns.awaitTurnIfContended(writeTo);
+            }
+            return execute(decider, streams, call, turns);
+        }
+    }
+
+    private <C, S> Outcome<S, E> execute(
+            Decider<C, S, E> decider,
+            List<String> streams,
+            CommandCall<C> call,
+            StreamTurns.Participant turns) {
+        String writeTo = call.stream;
         MutationCheck<S> mutations = new MutationCheck<>(decider.initial());
         Map<String, Long> wanted = Map.of(); // versions that the next read must reach
         for (int attempt = 1; ; attempt++) {
@@ -86,7 +102,7 @@ public final class Boundary<E> {
                                     ? known
                                     : new VersionedState<>(replay(decider, view.events()), -1);
             Decision<S, E> decision =
-                    Decision.of(decider, mutations, events.types(), known, command, intact);
+                    Decision.of(decider, mutations, events.types(), known, call.command, intact);
             mutations.requireInitialIntact();
             if (!decision.events().isEmpty()) {
                 try {
@@ -96,9 +112,13 @@ public final class Boundary<E> {
                         throw e;
                     }
                 }
+                turns.awaitTurn(firstChanged(streams, view).orElse(writeTo));
+                wanted = latest(streams);
+                continue;
             }
+            turns.pass(); // a command without events causes no conflict
             wanted = latest(streams);
-            if (decision.events().isEmpty() && wanted.equals(view.versions())) {
+            if (wanted.equals(view.versions())) {
                 long version = lookup.lastVersion(writeTo);
                 earlier = findEarlierOutcome(decider, streams, call);
                 if (earlier != null) {
@@ -114,6 +134,14 @@ public final class Boundary<E> {
                         /* repeated= */ false);
             }
         }
+    }
+
+    /** Returns a stream that has changed. Sorting makes competing commands choose the same one. */
+    private Optional<String> firstChanged(List<String> streams, CombinedState<?, E> view) {
+        return latest(streams).entrySet().stream()
+                .filter(last -> !last.getValue().equals(view.versions().get(last.getKey())))
+                .map(Map.Entry::getKey)
+                .min(Comparator.naturalOrder());
     }
 
     /**

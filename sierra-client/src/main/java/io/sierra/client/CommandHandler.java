@@ -5,6 +5,7 @@ import io.sierra.client.internal.aggregate.MutationCheck;
 import io.sierra.client.internal.aggregate.SnapshotFormat;
 import io.sierra.client.internal.aggregate.SnapshotStore;
 import io.sierra.client.internal.aggregate.StreamReplayer;
+import io.sierra.client.internal.aggregate.StreamTurns;
 import io.sierra.client.internal.aggregate.VersionedState;
 import io.sierra.client.internal.connection.RetryingDispatcher;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
@@ -298,7 +299,11 @@ public final class CommandHandler<C, S, E> {
     public Outcome<S, E> handle(
             String stream, C command, @Nullable CommandId id, Metadata metadata) {
         CommandCall<C> call = new CommandCall<>(stream, command, id, metadata);
-        return withSafeState(handler -> handler.execute(call));
+        return withSafeState(handler -> {
+            try (StreamTurns.Participant turns = events.turns().participant()) {
+                return handler.execute(call, turns);
+            }
+        });
     }
 
     /** Runs a call with cached states, or without them if states are modified in place. */
@@ -327,9 +332,12 @@ public final class CommandHandler<C, S, E> {
         }
     }
 
-    private Outcome<S, E> execute(CommandCall<C> call) {
+    private Outcome<S, E> execute(CommandCall<C> call, StreamTurns.Participant turns) {
         String stream = call.stream;
         VersionedState<S> known = cachedOrLoaded(stream);
+        if (turns.awaitTurnIfContended(stream)) {
+            known = catchUpAfterWait(stream, known, /* version= */ -1);
+        }
         int attempt = 1;
         boolean wasDeleted = false;
         while (true) {
@@ -339,6 +347,7 @@ public final class CommandHandler<C, S, E> {
                 continue;
             }
             if (decision.events().isEmpty()) {
+                turns.pass(); // a command without events causes no conflict
                 VersionedState<S> newest = current(stream, known);
                 if (newest.version() == known.version() && newest.isEmpty() == known.isEmpty()) {
                     return withoutEvents(call, newest, decision);
@@ -354,9 +363,19 @@ public final class CommandHandler<C, S, E> {
                 } else if (attempt++ == attempts) {
                     throw e;
                 }
-                known = catchUp(stream, known, e.currentVersion());
+                turns.awaitTurn(stream);
+                known = catchUpAfterWait(stream, known, e.currentVersion());
             }
         }
+    }
+
+    /** Catches up from the state that the preceding commands have cached, if that is newer. */
+    private VersionedState<S> catchUpAfterWait(
+            String stream, VersionedState<S> known, long version) {
+        VersionedState<S> cached = verifiedState(stream);
+        VersionedState<S> newest =
+                cached != null && cached.version() > known.version() ? cached : known;
+        return catchUp(stream, newest, version);
     }
 
     private Decision<S, E> decide(CommandCall<C> call, VersionedState<S> known) {

@@ -2,6 +2,7 @@ package io.sierra.client;
 
 import io.sierra.client.internal.aggregate.SnapshotHealth;
 import io.sierra.client.internal.aggregate.SnapshotStore;
+import io.sierra.client.internal.aggregate.StreamTurns;
 import io.sierra.client.internal.connection.NodeAddress;
 import io.sierra.client.internal.connection.NodeConnector;
 import io.sierra.client.internal.connection.RemoteCall;
@@ -56,6 +57,9 @@ import org.jspecify.annotations.Nullable;
 public final class SierraClient implements AutoCloseable {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
+    /** How long one attempt of a command may hold up the other commands on its stream. */
+    private static final Duration MAX_TURN = Duration.ofSeconds(2);
+
     private static final Set<String> CONNECTION_STATE_COMMANDS =
             Set.of(
                     "MULTI",
@@ -78,6 +82,7 @@ public final class SierraClient implements AutoCloseable {
 
     private final ClientContext context;
     final SnapshotHealth snapshotHealth = new SnapshotHealth();
+    final StreamTurns turns = new StreamTurns(MAX_TURN, new DefaultExceptionFactory());
     private final RetryingDispatcher dispatcher;
     private final Runnable onClose;
 
@@ -307,15 +312,15 @@ public final class SierraClient implements AutoCloseable {
     }
 
     /**
-     * Closes all subscriptions, waits up to five seconds for processors to store their checkpoints,
-     * and closes the connections. Calls in flight fail.
+     * Closes all subscriptions, waits up to five seconds for processors and workers to finish their
+     * running handlers and store their progress, and closes the connections. Calls in flight fail.
      */
     @Override
     public void close() {
         List<SubscriptionTask> tasks = List.copyOf(context.subscriptions());
         tasks.forEach(SubscriptionTask::close);
         long deadline = System.nanoTime() + CLOSE_TIMEOUT.toNanos();
-        tasks.forEach(task -> task.awaitCheckpoints(deadline - System.nanoTime()));
+        tasks.forEach(task -> task.awaitProgressStored(deadline - System.nanoTime()));
         dispatcher.close();
         onClose.run();
     }

@@ -1,6 +1,7 @@
 package io.sierra.client;
 
 import io.sierra.client.internal.aggregate.SnapshotHealth;
+import io.sierra.client.internal.aggregate.StreamTurns;
 import io.sierra.client.internal.connection.RetryingDispatcher;
 import io.sierra.client.internal.group.ConsumerGroupSettings;
 import io.sierra.client.internal.request.AppendRequest;
@@ -152,6 +153,10 @@ public final class TypedEvents<E> {
     /** Creates a command handler for the aggregates that {@code decider} defines. */
     public <C, S> CommandHandler<C, S, E> handler(Decider<C, S, E> decider) {
         return new CommandHandler<>(this, client.context(), decider);
+    }
+
+    StreamTurns turns() {
+        return client.turns;
     }
 
     SnapshotHealth snapshotHealth() {

@@ -28,6 +28,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -224,6 +225,35 @@ class ClientFaultsTest {
                 appended.forEach(CompletableFuture::join);
                 frozen.gate.open();
             }
+        }
+    }
+
+    @Test
+    void cancelledCalls_doNotHideASilentConnection() {
+        try (SierraClient client = connect(Duration.ofSeconds(60), first)) {
+            var _ = client.command("PING").join();
+            first.silence();
+
+            ProcessorTest.await(() ->
+                    client.command("PING")
+                            .orTimeout(SHORT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                            .handle((_, failure) -> failure == null)
+                            .join());
+        }
+    }
+
+    @Test
+    void burstOfCalls_sharesConnections_andCancellingOneDisturbsNoOther() {
+        try (SierraClient client = connect(Duration.ofSeconds(60), first)) {
+            first.gate.close();
+            var calls = LongStream.range(0, 200).mapToObj(i -> client.command("ECHO", i)).toList();
+            calls.getFirst().cancel(true);
+            first.gate.open();
+
+            for (int i = 1; i < calls.size(); i++) {
+                assertThat(calls.get(i).join()).hasToString(Integer.toString(i));
+            }
+            assertThat(first.connections).hasValueLessThan(10);
         }
     }
 

@@ -340,6 +340,49 @@ class ConsumerGroupTest {
     }
 
     @Test
+    void closingTheClient_letsRunningHandlerUseTheStore() throws Exception {
+        append(orders, 1);
+        SierraClient stopping =
+                SierraClient.builder().nodes("127.0.0.1:" + server.address().getPort()).connect();
+        TypedEvents<Event> events = stopping.store(OrderFixture.TYPES);
+        Thread closer = Thread.ofPlatform().unstarted(stopping::close);
+        Subscription running =
+                events.workers(GROUP).stream(IN)
+                        .forEach(_ -> {
+                            closer.start();
+                            ProcessorTest.await(() ->
+                                    closer.getState() == Thread.State.WAITING || !closer.isAlive());
+                            events.append(OUT, ExpectedVersion.any(), new Paid("while closing"));
+                        });
+
+        running.join();
+        closer.join();
+
+        assertThat(results(orders)).containsExactly("while closing");
+        assertThat(pending()).isEmpty();
+        assertThat(list("XINFO", "CONSUMERS", IN, GROUP)).isEmpty();
+    }
+
+    @Test
+    void errorInHandler_handsTheEventBack_andLeavesTheGroup() {
+        Appended only = append(orders, 1);
+        Workers<Event> patient = workers.claimAfter(Duration.ofHours(1));
+        Subscription dying =
+                patient.forEach(_ -> {
+                    throw new StackOverflowError();
+                });
+        assertThatThrownBy(dying::join).hasCauseInstanceOf(StackOverflowError.class);
+        assertThat(list("XINFO", "CONSUMERS", IN, GROUP))
+                .singleElement()
+                .asString()
+                .contains("retry");
+
+        finish(patient.forEach(stored -> received.add(stored.version())), only);
+
+        assertThat(received).containsExactly(0L);
+    }
+
+    @Test
     void invalidSettings_andMissingPermission_areRejected() {
         assertThatThrownBy(() -> orders.workers(GROUP).forEach(_ -> {}))
                 .hasMessageContaining("has no stream");

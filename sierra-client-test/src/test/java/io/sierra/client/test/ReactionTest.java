@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -157,6 +158,33 @@ class ReactionTest {
         AtomicInteger events = new AtomicInteger();
         awaitPast(start(_ -> events.incrementAndGet()), missed);
         assertThat(events).hasValue(STREAMS);
+    }
+
+    @Test
+    void hangingHandler_holdsUpOnlyItsStream() throws InterruptedException {
+        CountDownLatch released = new CountDownLatch(1);
+        CountDownLatch othersHandled = new CountDownLatch(STREAMS);
+        AtomicInteger hangingCalls = new AtomicInteger();
+        orders.append("{t}:hanging", ExpectedVersion.any(), List.of(BAD, BAD));
+        start(event -> {
+            if (event.stream().endsWith("hanging")) {
+                hangingCalls.incrementAndGet();
+                released.await();
+            } else {
+                othersHandled.countDown();
+            }
+        });
+        try {
+            ProcessorTest.await(() -> hangingCalls.get() > 0);
+            for (int i = 0; i < STREAMS; i++) {
+                orders.append("{t}:" + i, ExpectedVersion.any(), BAD);
+            }
+
+            assertThat(othersHandled.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+            assertThat(hangingCalls).hasValue(1);
+        } finally {
+            released.countDown();
+        }
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.sierra.client.CommandId;
 import io.sierra.client.Decider;
 import io.sierra.client.EventName;
 import io.sierra.client.EventTypes;
+import io.sierra.client.Jackson3Codec;
 import io.sierra.client.JacksonCodec;
 import io.sierra.client.Metadata;
 import io.sierra.client.Processor;
@@ -338,6 +339,32 @@ class SchemaEvolutionTest {
 
     record Parcel(
             String code, @JsonProperty(access = JsonProperty.Access.READ_ONLY) String street) {}
+
+    /** Has no property that Jackson detects. */
+    static final class Money {
+        private long cents;
+
+        long cents() {
+            return cents;
+        }
+    }
+
+    @EventName("Charged")
+    record Charged(Money amount) {}
+
+    @Test
+    void valueThatWouldBecomeAnEmptyObject_isNotStored() {
+        Money amount = new Money();
+        amount.cents = 5;
+        for (Codec codec : List.of(CODEC, new Jackson3Codec())) {
+            TypedEvents<Charged> charges = client.store(EventTypes.of(Charged.class, codec));
+
+            assertThatThrownBy(
+                            () -> charges.append("a", ExpectedVersion.any(), new Charged(amount)))
+                    .hasMessageContaining("Money");
+            assertThat(charges.read("a")).isEmpty();
+        }
+    }
 
     @Test
     void eventThatCannotBeRead_isNotStored() {

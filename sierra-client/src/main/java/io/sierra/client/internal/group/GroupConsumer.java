@@ -51,6 +51,7 @@ final class GroupConsumer {
     private final EventProcessor work;
     private final CountDownLatch closing;
     private final Consumer<State> onState;
+    private final Consumer<Error> onHandlerError;
     private final PendingEntryClaimer claimer = new PendingEntryClaimer();
 
     /** True once the group has existed. A group that an operator deletes is not recreated. */
@@ -70,13 +71,15 @@ final class GroupConsumer {
             String name,
             EventProcessor work,
             CountDownLatch closing,
-            Consumer<State> onState) {
+            Consumer<State> onState,
+            Consumer<Error> onHandlerError) {
         this.context = context;
         this.settings = settings;
         this.name = name;
         this.work = work;
         this.closing = closing;
         this.onState = onState;
+        this.onHandlerError = onHandlerError;
     }
 
     /** Consumes until closed, then tries each node once more to report the last outcome. */
@@ -168,7 +171,7 @@ final class GroupConsumer {
         }
         StoredEvent event = server.read(entry);
         if (event == null) { // trimmed, or the node lags; a later claim drops a trimmed entry
-            return next -> next.retryAfter(entry, settings.pauseMillisAfter(entry.deliveries()));
+            return redelivery(entry);
         }
         onDelivery.accept(event.partition(), event.sequence());
         List<byte[]> result;
@@ -180,10 +183,17 @@ final class GroupConsumer {
                 closing.countDown();
             }
             return failure(entry, e);
+        } catch (Error e) {
+            onHandlerError.accept(e); // closes this consumer, which then leaves the group
+            return redelivery(entry);
         }
         return result.isEmpty()
                 ? next -> next.acknowledge(entry)
                 : next -> commit(entry, result, next);
+    }
+
+    private OutcomeReport redelivery(PendingEntry entry) {
+        return server -> server.retryAfter(entry, settings.pauseMillisAfter(entry.deliveries()));
     }
 
     private void commit(PendingEntry entry, List<byte[]> result, ConsumerConnection server)

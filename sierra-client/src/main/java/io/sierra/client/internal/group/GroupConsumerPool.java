@@ -102,21 +102,29 @@ public final class GroupConsumerPool extends SubscriptionTask {
                             name,
                             work,
                             closing,
-                            state -> states.put(name, state))
+                            state -> states.put(name, state),
+                            this::fail)
                     .run();
         } catch (RuntimeException | Error e) {
-            if (failure.complete(CauseChain.unchecked(e))) {
-                LOG.log(
-                        Level.ERROR,
-                        "the workers of " + settings + " have stopped because of an error",
-                        e);
-            }
+            fail(e);
         }
         close();
         states.remove(name);
         if (states.isEmpty()) {
+            context.subscriptions().remove(this);
             end.complete(failure.isDone() ? Optional.of(failure.join()) : Optional.empty());
         }
+    }
+
+    /** Stops all consumers, and makes {@link #join} throw the first such failure. */
+    private void fail(Throwable cause) {
+        if (failure.complete(CauseChain.unchecked(cause))) {
+            LOG.log(
+                    Level.ERROR,
+                    "the workers of " + settings + " have stopped because of an error",
+                    cause);
+        }
+        close();
     }
 
     @Override
@@ -192,8 +200,18 @@ public final class GroupConsumerPool extends SubscriptionTask {
     }
 
     @Override
+    public void awaitProgressStored(long timeoutNanos) {
+        if (!endsWithin(end, timeoutNanos)) {
+            LOG.log(
+                    Level.WARNING,
+                    "the workers of {0} have not stopped before their client closed, so their"
+                            + " last events may be redelivered",
+                    settings);
+        }
+    }
+
+    @Override
     public void close() {
         closing.countDown();
-        context.subscriptions().remove(this);
     }
 }

@@ -759,13 +759,8 @@ public final class ProcessorRunner extends SubscriptionTask {
     }
 
     @Override
-    public void awaitCheckpoints(long timeoutNanos) {
-        // Ignores an interrupt, which is often what makes an application shut down.
-        boolean hasEnded =
-                end.thenApply(failure -> true)
-                        .completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS)
-                        .join();
-        if (!hasEnded) {
+    public void awaitProgressStored(long timeoutNanos) {
+        if (!endsWithin(end, timeoutNanos)) {
             LOG.log(
                     Level.WARNING,
                     "{0} has not stopped before its client closed, so its last checkpoints may not"

@@ -8,8 +8,10 @@ import io.sierra.client.Subscription.Status;
 import io.sierra.client.internal.CauseChain;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** The background work behind a {@link Subscription}, which documents the abstract methods. */
@@ -38,8 +40,17 @@ public abstract class SubscriptionTask implements AutoCloseable {
 
     public abstract void join();
 
-    /** Waits until a closed task has stored its last checkpoints, if the task stores any. */
-    public void awaitCheckpoints(long timeoutNanos) {}
+    /** Waits until a closed task has stored its last checkpoints or acknowledgements, if any. */
+    public void awaitProgressStored(long timeoutNanos) {}
+
+    /**
+     * Waits for {@code end} despite an interrupt, which often is what shuts an application down.
+     */
+    protected static boolean endsWithin(CompletableFuture<?> end, long timeoutNanos) {
+        return end.thenApply(result -> true)
+                .completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS)
+                .join();
+    }
 
     /** Waits for {@code end} and throws the failure that it holds. Returns early if interrupted. */
     protected static void join(Future<Optional<RuntimeException>> end) {
