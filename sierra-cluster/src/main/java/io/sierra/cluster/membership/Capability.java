@@ -35,7 +35,9 @@ public enum Capability {
     @Internal
     GROUP_CHANGES(Protocol.WITH_GROUP_CHANGES, "more than 100 failed streams in a consumer group"),
     @Internal
-    RELEASED_EVENTS(Protocol.WITH_RELEASED_EVENTS, "RELEASE");
+    RELEASED_EVENTS(Protocol.WITH_RELEASED_EVENTS, "RELEASE"),
+    @Internal
+    HELD_STREAMS(Protocol.WITH_HELD_STREAMS, "HOLD");
 
     private final int protocol;
     private final String title;

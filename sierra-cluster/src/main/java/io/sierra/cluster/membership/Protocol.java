@@ -25,7 +25,8 @@ import java.util.Set;
  *       9 rejected events, filter rollbacks and several prefixes in the state of consumer groups
  *      10 the state of a consumer group as a snapshot and changes; replication of accepted losses
  *      11 released events in consumer groups; a stream's erasure progress includes its snapshots
- *      12 log entries for healing a corrupt replica; reports of corrupt replicas
+ *      12 log entries for healing a corrupt replica; reports of corrupt replicas;
+ *         held streams in consumer groups
  * </pre>
  *
  * <p>A message or replicated record newer than version 1 must wait until {@link
@@ -113,6 +114,9 @@ public record Protocol(int newest, int oldest) {
 
     /** First version in which nodes report corrupt replicas, and supply entries to heal them. */
     @Internal public static final int WITH_HEALING = 12;
+
+    /** First version that leaves a held stream of a consumer group with its member. */
+    static final int WITH_HELD_STREAMS = 12;
 
     /** The range that this release supports. */
     public static final Protocol OWN = new Protocol(12, 1);

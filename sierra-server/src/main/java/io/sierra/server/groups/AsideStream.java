@@ -31,7 +31,7 @@ public record AsideStream(String id, long version, long sequence, long atMillis,
         State state =
                 switch (stream.state()) {
                     case DELAYED, PARKED -> State.WAITING;
-                    case RETRYING, RESUMING, RELEASED -> State.DUE;
+                    case RETRYING, RESUMING, RELEASED, HELD -> State.DUE;
                     case REREADING -> State.RETURNING;
                 };
         return new AsideStream(

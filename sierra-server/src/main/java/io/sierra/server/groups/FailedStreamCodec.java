@@ -14,8 +14,8 @@ import java.util.Iterator;
  * the {@code "rejections"} of the options. In {@link GroupRecords}, a stream is a row.
  *
  * <p>A row has only values that release 0.7.0 reads and preserves. A released stream is therefore a
- * resuming stream with a negative due time, and the uncounted rejections are the high bits of the
- * reason's revision.
+ * resuming stream with a negative due time, a held stream is a retrying stream with such a time,
+ * and the uncounted rejections are the high bits of the reason's revision.
  */
 @SuppressWarnings("deprecation") // the objects are those of the released view
 final class FailedStreamCodec {
@@ -39,6 +39,8 @@ final class FailedStreamCodec {
         row.add(stream.version()).add(stream.sequence()).add(stream.epoch());
         if (stream.state() == State.RELEASED) {
             row.add(State.RESUMING.name()).add(~stream.dueMillis());
+        } else if (stream.state() == State.HELD) {
+            row.add(State.RETRYING.name()).add(~stream.dueMillis());
         } else {
             row.add(stream.state().name()).add(stream.dueMillis());
         }
@@ -65,6 +67,9 @@ final class FailedStreamCodec {
         State state = name.equals(EXHAUSTED) ? State.PARKED : State.valueOf(name);
         if (state == State.RESUMING && dueMillis < 0) {
             state = State.RELEASED;
+            dueMillis = ~dueMillis;
+        } else if (state == State.RETRYING && dueMillis < 0) {
+            state = State.HELD;
             dueMillis = ~dueMillis;
         }
         return new FailedStream(id, version, sequence, epoch, state, dueMillis, readAttempts(row));

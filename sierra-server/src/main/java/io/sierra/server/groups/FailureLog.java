@@ -70,9 +70,7 @@ final class FailureLog {
         if (isFull && !wasFull) {
             warn(
                     "the group has reached its limit with %d parked or delayed streams, and delivers only retries; fix the cause and use EGROUP RETRY or SKIP"
-                            .formatted(
-                                    group.failedCount()
-                                            - group.count(FailedStream.State.RELEASED)));
+                            .formatted(group.unreleasedCount()));
         }
         wasFull = isFull;
     }

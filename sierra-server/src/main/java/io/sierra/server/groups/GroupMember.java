@@ -6,6 +6,7 @@ import io.sierra.server.groups.Group.Share;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.PartitionState;
 import io.sierra.server.groups.internal.RetriedEvent;
+import io.sierra.server.groups.internal.StreamHolds;
 import io.sierra.server.groups.internal.StreamProgress;
 import io.sierra.storage.read.EventView;
 import java.time.Duration;
@@ -95,6 +96,12 @@ public interface GroupMember {
      */
     @Internal
     default void offerRetries(boolean isFull) {}
+
+    /** Returns the streams that the member's latest poll holds. */
+    @Internal
+    default StreamHolds holds() {
+        return StreamHolds.NONE;
+    }
 
     /** Suspends or resumes all deliveries, which delays the redelivery of a failed event. */
     @Internal

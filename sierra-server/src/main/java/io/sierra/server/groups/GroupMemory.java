@@ -75,7 +75,7 @@ final class GroupMemory {
 
     /** Returns true if a group must deliver only retries. Leaves memory for members to join. */
     boolean isFull(ConsumerGroup group, GroupStateStream stream) {
-        int failed = group.failedCount() - group.count(FailedStream.State.RELEASED);
+        int failed = group.unreleasedCount();
         if (failed <= SetAside.MAX_STREAMS) {
             return false;
         }

@@ -12,6 +12,7 @@ import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.GroupReport;
+import io.sierra.server.groups.internal.GroupSettings;
 import io.sierra.server.groups.internal.GroupSummary;
 import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.groups.internal.RejectedPage;
@@ -410,8 +411,31 @@ public final class Groups implements AutoCloseable {
             }
             return group;
         });
-        ConsumerGroup live = withLiveMembers(stream);
-        return live != null && NamedMember.find(consumer, live) != null;
+        ConsumerGroup stored = stream.group();
+        if (stored == null) {
+            return false;
+        }
+        Member extended = NamedMember.find(consumer, stored);
+        return extended != null
+                && (liveness.isUp(extended) || new HeldStreams(stored, extended.id()).exist());
+    }
+
+    /** Returns a group's current settings. Changes nothing. */
+    @Internal
+    public GroupSettings settingsOf(String name) throws GroupException, IOException {
+        GroupStateStream stream = existing(name);
+        ConsumerGroup group = Objects.requireNonNull(withLiveMembers(stream));
+        return new GroupSettings(
+                stream.options().filter().version(),
+                group.members().size(),
+                group.maxDeliveries(),
+                stream.options().backoffMillis());
+    }
+
+    /** Throws unless every node supports holds. Call before a request has any effect. */
+    @Internal
+    public void requireHolds() throws GroupException, IOException {
+        require(Capability.HELD_STREAMS, "HOLD");
     }
 
     /** Throws unless every node supports releases. Call before a request has any effect. */

@@ -18,6 +18,7 @@ import io.sierra.server.groups.internal.RedeliveryBackoff;
 import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.groups.internal.Rejection;
 import io.sierra.server.groups.internal.RetriedEvent;
+import io.sierra.server.groups.internal.StreamHolds;
 import io.sierra.server.groups.internal.StreamProgress;
 import io.sierra.server.internal.ConsumerClock;
 import java.io.IOException;
@@ -60,9 +61,6 @@ final class LocalGroupCoordinator {
     /** How often checkpoints are stored. A crash redelivers events acknowledged after the last. */
     private static final long CHECKPOINT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** How long a node may be unreachable before its members are removed. */
-    private static final long NODE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
-
     /**
      * Time for another node to store the failure of a consumer that has moved here, and for this
      * node to see it.
@@ -75,6 +73,7 @@ final class LocalGroupCoordinator {
     private final FilterTrial trial;
     private final MemberLivenessChecker liveness;
     private final MemberTimeoutDetector timeout;
+    private final AbsentMemberTracker absent;
     private final GroupMemory memory;
     private final FailureLog failures;
     private final ObsoleteRetryFinder obsoleteFailures;
@@ -94,8 +93,8 @@ final class LocalGroupCoordinator {
     /** Members that the last change removed after a timeout, with their client names. */
     private final Map<GroupMember, String> timedOut = new HashMap<>();
 
-    /** For each member on an unreachable node, when the node was first found unreachable. */
-    private final Map<UUID, Long> unreachableSince = new HashMap<>();
+    /** Those of the {@link #leaving} members that have asked to leave. */
+    private final Set<UUID> resigned = new HashSet<>();
 
     /** Completed by the next {@link #reconcile}. */
     private final List<CompletableFuture<Void>> flushes = new ArrayList<>();
@@ -128,6 +127,7 @@ final class LocalGroupCoordinator {
         this.savedAt = clock.nanoTime();
         this.memory = memory;
         this.timeout = new MemberTimeoutDetector(memberTimeout, clock.nanoTime());
+        this.absent = new AbsentMemberTracker(clock, timeout.enabledTimeout());
         this.stream = stream;
         this.trial = new FilterTrial(stream, liveness);
         this.admission = new GroupAdmission(stream, liveness, trial);
@@ -224,6 +224,7 @@ final class LocalGroupCoordinator {
                 GroupMember member = members.get(id);
                 if (member != null) {
                     leaving.put(id, member);
+                    resigned.add(id);
                 }
             }
             case Message.Reconcile(var done) -> flushes.add(done);
@@ -276,7 +277,7 @@ final class LocalGroupCoordinator {
                                             member.filter(),
                                             stream.nextVersion())
                                     .withMaxDeliveries(member.initialMaxDeliveries())
-                            : known.without(this::isDeparted);
+                            : withoutDeparted(known);
             return withJoinOf(
                     member,
                     stream.options().isUnstarted() ? group.setTo(start.positions()) : group,
@@ -336,8 +337,8 @@ final class LocalGroupCoordinator {
             ConsumerGroup acknowledged =
                     before.advanced(page.retries().stream().map(RetriedEvent::progress).toList())
                             .moved(member.id(), page.positions());
-            return withRejections(request.events(), before, acknowledged, Sender.OWNER)
-                    .adoptedBy(member.id());
+            return adoptedBy(
+                    member, withRejections(request.events(), before, acknowledged, Sender.OWNER));
         });
         ConsumerGroup group = stream.group();
         if (group == null || !group.has(member.id()) || !members.containsKey(member.id())) {
@@ -414,6 +415,9 @@ final class LocalGroupCoordinator {
                             sender);
         }
         Member previous = GroupAdmission.namesakeOf(member, group);
+        if (previous != null && ack == null) { // the consumer has restarted
+            next = withFailedHoldsOf(previous.id(), member.holds(), next);
+        }
         // A poll with rejections reports on the last page that its consumer has seen. Any later
         // page was lost with its reply, and has not failed.
         boolean hasReported = ack != null && !rejected.isEmpty();
@@ -440,7 +444,23 @@ final class LocalGroupCoordinator {
                         && (ack == null
                                 || !ack.member().equals(previous.id())
                                 || next.blamedOf(previous.id()).findAny().isPresent());
-        return admission.with(member, next).adoptedBy(member.id());
+        return adoptedBy(member, admission.with(member, next));
+    }
+
+    /** Lets a member take over the retries of its partitions, and records the member's holds. */
+    private ConsumerGroup adoptedBy(GroupMember member, ConsumerGroup group) {
+        return new HeldStreams(group.adoptedBy(member.id()), member.id())
+                .begin(member.holds(), clock.millis());
+    }
+
+    /** Records a crash for the events that a member of any node has held, and not acknowledged. */
+    private ConsumerGroup withFailedHoldsOf(UUID id, StreamHolds kept, ConsumerGroup group) {
+        if (!new HeldStreams(group, id).exist()) {
+            return group;
+        }
+        GroupMember local = members.get(id);
+        return new HeldStreams(local == null ? group : withPositionsOf(local, group), id)
+                .fail(kept, clock.millis(), stream.options().backoffMillis());
     }
 
     private static String describe(Group.Filter filter, FilterOptions options) {
@@ -449,7 +469,16 @@ final class LocalGroupCoordinator {
 
     /** Returns true if there are no local members, unstored departures or queued messages. */
     boolean isIdle() {
-        return mailbox.isEmpty() && members.isEmpty() && leaving.isEmpty();
+        return mailbox.isEmpty() && members.isEmpty() && leaving.isEmpty() && !awaitsAbsentMember();
+    }
+
+    /** Returns true for an absent member of this node, which no other node may ever remove. */
+    private boolean awaitsAbsentMember() {
+        ConsumerGroup group = stream.group();
+        return !isClosing
+                && group != null
+                && group.members().stream()
+                        .anyMatch(each -> absent.contains(each.id()) && liveness.isHere(each));
     }
 
     /** Processes messages, updates the stored state, and sends members their assignments. */
@@ -461,7 +490,7 @@ final class LocalGroupCoordinator {
         dismissAbandoned();
         List<GroupMember> ended = List.copyOf(leaving.values());
         ended.forEach(member -> members.remove(member.id()));
-        if (!members.isEmpty() || !ended.isEmpty()) {
+        if (!members.isEmpty() || !ended.isEmpty() || awaitsAbsentMember()) {
             update(ended);
         }
         flushes.forEach(flush -> flush.complete(null));
@@ -477,6 +506,7 @@ final class LocalGroupCoordinator {
                         : obsoleteFailures.find(known, stream.options(), members.keySet());
         if (tryChange(group -> changed(group, ended).resuming(obsolete, FailedStream::retried))) {
             ended.forEach(member -> leaving.remove(member.id()));
+            resigned.clear();
             moved.clear();
             notifyMembers(stream.group());
         } else if (!obsolete.isEmpty()) {
@@ -487,9 +517,15 @@ final class LocalGroupCoordinator {
     }
 
     private boolean isPaused(GroupMember member, @Nullable ConsumerGroup group) {
-        return group != null
-                && RedeliveryBackoff.pauses(
-                        member.id(), group, stream.options().backoffMillis(), clock.millis());
+        if (group == null) {
+            return false;
+        }
+        return RedeliveryBackoff.pauses(
+                        member.id(), group, stream.options().backoffMillis(), clock.millis())
+                || new HeldStreams(group, member.id())
+                        .needIsolation(
+                                member.holds(),
+                                clock.millis() - timeout.enabledTimeout().toMillis());
     }
 
     private void dismissAbandoned() {
@@ -523,10 +559,15 @@ final class LocalGroupCoordinator {
         ConsumerGroup next = group;
         timedOut.clear();
         for (GroupMember member : ended) {
+            if (resigned.contains(member.id())) {
+                next = new HeldStreams(next, member.id()).release();
+            } else if (member instanceof NamedMember named && isAbandoned(named)) {
+                next = withFailedHoldsOf(member.id(), StreamHolds.NONE, next);
+            }
             boolean isDismissed = isClosing && member instanceof NamedMember;
             next = isDismissed ? withPositionsOf(member, next) : withDepartureOf(member, next);
         }
-        next = next.without(this::isDeparted);
+        next = withoutDeparted(next);
         for (GroupMember member : members.values()) {
             if (member instanceof NamedMember named) {
                 next = next.has(member.id()) ? next : withMoveOf(named, next);
@@ -557,8 +598,8 @@ final class LocalGroupCoordinator {
             next = givenUp.isEmpty() ? next : next.handedOver(member.id(), givenUp);
             next = withHealthOf(member, next);
         }
-        for (UUID member : members.keySet()) {
-            next = next.adoptedBy(member);
+        for (GroupMember member : members.values()) {
+            next = adoptedBy(member, next);
         }
         return next;
     }
@@ -687,7 +728,7 @@ final class LocalGroupCoordinator {
                 && timeout.hasExpired(wait)
                 && (member instanceof NamedMember || group.members().size() > 1)) {
             timedOut.put(member, wait.client());
-            return withDepartureOf(member, group)
+            return withDepartureOf(member, withFailedHoldsOf(member.id(), StreamHolds.NONE, group))
                     .timedOut(member.id(), new Timeout(wait.client(), clock.millis()));
         }
         return group.updated(known.with(timeout.hangOf(wait), member.unreadable()));
@@ -711,7 +752,7 @@ final class LocalGroupCoordinator {
                 member.exclude();
             }
         }
-        unreachableSince.keySet().removeIf(member -> group == null || !group.has(member));
+        absent.retainMembersOf(group);
     }
 
     private void sendAssignment(GroupMember member, ConsumerGroup group) {
@@ -721,7 +762,7 @@ final class LocalGroupCoordinator {
         member.setHandled(stream.options().history()::hasHandled);
         member.assignWithFailures(
                 group.partitionsOf(member.id()), group.generation(), group.partitions());
-        member.giveUp(group.partitionsToMove(member.id()));
+        member.giveUp(group.partitionsToMove(member.id(), member.holds()));
         boolean isFull = memory.isFull(group, stream);
         failures.setFull(isFull, group);
         member.offerRetries(isFull);
@@ -748,16 +789,20 @@ final class LocalGroupCoordinator {
         return false;
     }
 
-    private boolean isDeparted(Member member) {
-        if (liveness.isHere(member)) {
-            return !members.containsKey(member.id());
-        }
-        if (liveness.isUp(member)) {
-            unreachableSince.remove(member.id());
+    private ConsumerGroup withoutDeparted(ConsumerGroup group) {
+        return group.without(member -> isDeparted(member, group));
+    }
+
+    private boolean isDeparted(Member member, ConsumerGroup group) {
+        UUID id = member.id();
+        boolean isHere = liveness.isHere(member);
+        if (isHere ? members.containsKey(id) : liveness.isUp(member)) {
+            absent.onPresent(id);
             return false;
         }
-        long now = clock.nanoTime();
-        @Nullable Long since = unreachableSince.putIfAbsent(member.id(), now);
-        return since != null && now - since > NODE_TIMEOUT_NANOS;
+        boolean holdsStreams = new HeldStreams(group, id).exist();
+        return (isHere && !holdsStreams)
+                || absent.hasExpired(
+                        id, holdsStreams, stream.options().extensions().get(id.toString()));
     }
 }

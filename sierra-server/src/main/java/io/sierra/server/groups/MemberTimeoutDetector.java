@@ -54,7 +54,7 @@ final class MemberTimeoutDetector {
         return Math.min(nowNanos - heardNanos, nowNanos - resumedNanos);
     }
 
-    private Duration enabledTimeout() {
+    Duration enabledTimeout() {
         return timeout.isZero() ? Groups.DEFAULT_MEMBER_TIMEOUT : timeout;
     }
 

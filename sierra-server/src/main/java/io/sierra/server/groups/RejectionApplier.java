@@ -152,7 +152,7 @@ final class RejectionApplier {
     private FailedStream released(Unacknowledged.Event event, PartitionState old, Sender sender) {
         FailedStream previous = old.failed().find(event.stream());
         if (previous != null) {
-            return previous.advancedTo(event.sequence(), event.version()).fenced();
+            return previous.advancedTo(event.sequence(), event.version()).withoutHold().fenced();
         }
         Attempts attempts = old.attemptsOf(event);
         if (sender == Sender.DEPARTED && attempts.deliveries() == 0) {

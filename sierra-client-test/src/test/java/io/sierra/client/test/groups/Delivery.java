@@ -17,6 +17,7 @@ final class Delivery {
     void end(Outcome result) {
         outcome = result;
         event.isDone |= result == Outcome.SUCCESS;
+        event.isHeld &= result == Outcome.RELEASE;
         event.wasReleased |= result == Outcome.RELEASE;
         event.wasParkRequested |= result == Outcome.PARK;
         if (result.isRejection()) {

@@ -29,6 +29,7 @@ final class Model {
     final SharedLog log;
     final Map<String, List<TrackedEvent>> streams = new LinkedHashMap<>();
     final List<TrackedEvent> events = new ArrayList<>();
+    final List<HoldTracker> holds = new ArrayList<>();
 
     /** The rejected streams that are not known to be parked. */
     final Set<String> possiblyDelayed = new HashSet<>();
@@ -131,6 +132,7 @@ final class Model {
 
     /** Checks an event that a worker receives, and gives the worker the event's stream. */
     Delivery deliver(String worker, TrackedEvent event) {
+        holds.forEach(each -> each.check(worker, event));
         String holder = holders.put(event.stream, worker);
         if (isFaultless(event)) {
             Rule.ONE_MEMBER.check(

@@ -13,6 +13,7 @@ import java.util.Set;
 final class PollingWorker extends Worker {
     private final int pollsPerMove = Choices.oneOf(List.of(2, 3, 1_000));
     private final RetryChecker retries;
+    private final HoldTracker holds;
     private Connection connection;
     private String token = "";
     private List<Delivery> page = List.of();
@@ -20,6 +21,8 @@ final class PollingWorker extends Worker {
     PollingWorker(String name, Model model, Cluster cluster) {
         super(name, model, cluster);
         retries = new RetryChecker(model);
+        holds = new HoldTracker(name, model);
+        model.holds.add(holds);
         connection = cluster.connect();
     }
 
@@ -27,7 +30,9 @@ final class PollingWorker extends Worker {
     void run() {
         while (!isStopping) {
             long polledMillis = System.currentTimeMillis();
-            RespReply reply = poll("BLOCK", model.setup.timeoutMillis() / 2);
+            RespReply reply =
+                    poll("BLOCK", holds.isEmpty() ? model.setup.timeoutMillis() / 2 : 200);
+            holds.onReply(polledMillis);
             List<TrackedEvent> events =
                     reply.events().stream()
                             .map(RespReply::elements)
@@ -43,6 +48,7 @@ final class PollingWorker extends Worker {
             }
             model.onFinished(name);
         }
+        holds.clear();
         var _ = poll("LEAVE");
         connection.close();
     }
@@ -63,6 +69,7 @@ final class PollingWorker extends Worker {
         Collections.addAll(command, "STREAMPREFIX", Model.STREAM_PREFIX, "COUNT", pageSize);
         Collections.addAll(command, "FIELDS", 2, "stream_id", "stream_version");
         Collections.addAll(command, options);
+        command.addAll(holds.nextOptions());
         while (true) {
             if (!connection.isOpen() || (!page.isEmpty() && Choices.oneIn(pollsPerMove))) {
                 connection.close();
@@ -72,7 +79,7 @@ final class PollingWorker extends Worker {
             RespReply reply = connection.call(command);
             if (reply.isError()) {
                 model.onError(name, reply);
-                failSoleEvent();
+                failSoleAndHeldEvents();
             } else if (model.setup.hasFaults() && !page.isEmpty() && Choices.oneIn(100)) {
                 model.onFault(name + " loses a reply", /* durationMillis= */ 0);
             } else {
@@ -90,7 +97,7 @@ final class PollingWorker extends Worker {
             case NONE -> {}
             case SLOW_HANDLER -> extendPage();
             case HANG -> {
-                failSoleEvent();
+                failSoleAndHeldEvents();
                 hang();
             }
             case CRASH -> {
@@ -100,7 +107,11 @@ final class PollingWorker extends Worker {
         Set<String> rejected = new HashSet<>();
         for (Delivery delivery : page) {
             if (!rejected.contains(delivery.event.stream)) {
-                process(delivery);
+                if (holds.tryHold(delivery.event)) {
+                    delivery.end(Outcome.RELEASE);
+                } else {
+                    process(delivery);
+                }
                 if (delivery.outcome() == Outcome.CRASH) {
                     return false;
                 }
@@ -118,7 +129,7 @@ final class PollingWorker extends Worker {
         int millis = model.setup.timeoutMillis() + 1_500;
         model.note("%s extends its page", name);
         if (model.setup.hasFaults()) {
-            failSoleEvent(); // a fault can void the extension
+            failSoleAndHeldEvents(); // a fault can void the extension
         }
         var _ = connection.call("EGROUP", Setup.GROUP, "EXTEND", name, 2 * millis);
         Scheduler.sleep(millis);
@@ -139,14 +150,16 @@ final class PollingWorker extends Worker {
     private void crash() {
         int millis = Choices.oneIn(8) ? model.setup.timeoutMillis() + 500 : 100;
         model.onFault(name + " crashes", millis);
-        failSoleEvent();
+        failSoleAndHeldEvents();
+        holds.clear();
         page = List.of();
         token = "";
         connection.close();
         Scheduler.sleep(millis);
     }
 
-    private void failSoleEvent() {
+    private void failSoleAndHeldEvents() {
+        holds.fail();
         if (page.size() == 1) {
             page.getFirst().fail();
         }

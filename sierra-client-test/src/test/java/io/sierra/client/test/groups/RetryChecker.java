@@ -20,6 +20,7 @@ final class RetryChecker {
         List<TrackedEvent> retries =
                 page.stream()
                         .filter(event -> event.rejections > 0 && model.isFaultless(event))
+                        .filter(event -> !event.isHeld)
                         .toList();
         Rule.FAIR_RETRIES.check(
                 retries.size() <= Math.max(1, 2 * previousRetries),
@@ -29,7 +30,8 @@ final class RetryChecker {
                 previousRetries);
         previousRetries =
                 page.stream()
-                        .filter(event -> event.rejections > 0 || event.possibleFailures > 0)
+                        .filter(event ->
+                                event.rejections > 0 || event.possibleFailures > 0 || event.isHeld)
                         .count();
 
         if (!model.setup.hasSubscribers()) {
@@ -71,6 +73,7 @@ final class RetryChecker {
         long delayMillis = event.requestedWaits > 0 ? event.requestedDelayMillis : backoffMillis;
         return event.rejections == 1
                 && !event.isDone
+                && !event.isHeld
                 && !event.wasParkRequested
                 && !event.wasResumed
                 && model.isFaultless(event)

@@ -13,6 +13,8 @@ enum Rule {
     STREAM_ORDER,
     /** Two members work on one stream only after a fault. */
     ONE_MEMBER,
+    /** No other member gets a held stream while its member lives, even if a node fails. */
+    HELD_STREAM,
     /** A release counts toward nothing, keeps earlier failures, and stores no reason. */
     FREE_RELEASE,
     /** A failed delivery counts toward parking at most once, and nothing else counts. */

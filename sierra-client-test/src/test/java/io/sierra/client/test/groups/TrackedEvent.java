@@ -44,6 +44,9 @@ final class TrackedEvent {
     /** True if the operator has retried or skipped the event, which can reset its counts. */
     boolean wasResumed;
 
+    /** True from the start of a hold until a handler reports an outcome. */
+    boolean isHeld;
+
     /** True while the operator knows that the event is parked. */
     boolean isParked;
 

@@ -20,12 +20,16 @@ import io.sierra.server.commands.internal.TrackedMember;
 import io.sierra.server.groups.Group;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.Rejection;
+import io.sierra.server.groups.internal.StreamHolds;
 import io.sierra.server.internal.PollerRegistry.MemberKey;
 import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.selection.internal.IndexQuery;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -35,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 final class FeedArguments {
     private static final long DEFAULT_COUNT = 1_000;
     private static final int MAX_NAME_BYTES = 255;
+    private static final int MAX_HOLDS = 1_000;
     private static final Pattern VERSIONED_TOKEN = Pattern.compile("([^.]+)\\.(\\d{1,18})");
     private static final long MAX_FILTER_VERSION = 999_999_999_999_999_999L;
     private static final Start START = new Start.At(0);
@@ -52,6 +57,8 @@ final class FeedArguments {
     private boolean hasAck;
     private @Nullable GroupToken ack;
     private final List<Rejection> rejections = new ArrayList<>();
+    private final Map<Integer, Set<String>> holds = new HashMap<>();
+    private int holdCount;
     private boolean leaves;
     private @Nullable Integer maxDeliveries;
     private boolean hasErasures;
@@ -102,6 +109,9 @@ final class FeedArguments {
             if (maxDeliveries != null) {
                 throw Words.invalidArgument("MAXDELIVERIES needs GROUP");
             }
+            if (!holds.isEmpty()) {
+                throw Words.invalidArgument("HOLD needs GROUP");
+            }
             if (hasAck || leaves) {
                 throw Words.invalidArgument(
                         "the options ACK and LEAVE need GROUP; without a group, use AFTER");
@@ -136,6 +146,8 @@ final class FeedArguments {
                     Math.clamp(words.takeNumber("partition_id after REJECT"), 0, Integer.MAX_VALUE);
             long sequence = words.takeNumber("partition_sequence after REJECT <partition_id>");
             rejections.add(GroupRequests.takeRejection(words).at(partitionId, sequence));
+        } else if (words.takeKeyword("HOLD")) {
+            takeHold(words);
         } else if (words.takeKeyword("LEAVE")) {
             Words.requireFirst(!leaves, "LEAVE");
             leaves = true;
@@ -167,6 +179,16 @@ final class FeedArguments {
         }
     }
 
+    private void takeHold(Words words) {
+        if (++holdCount > MAX_HOLDS) {
+            throw Words.invalidArgument("HOLD can be given at most " + MAX_HOLDS + " times");
+        }
+        int partitionId =
+                Math.clamp(words.takeNumber("partition_id after HOLD"), 0, Integer.MAX_VALUE);
+        String stream = words.takeStreamId("stream_id after HOLD <partition_id>").toString();
+        holds.computeIfAbsent(partitionId, _ -> new HashSet<>()).add(stream);
+    }
+
     private void takeFilterOption(Words words) {
         if (words.takeKeyword("ERASURES")) {
             Words.requireFirst(!hasErasures, "ERASURES");
@@ -179,8 +201,9 @@ final class FeedArguments {
             }
         } else if (!filter.takeStreamPrefix() && !filter.takeNames()) {
             throw words.unexpected(
-                    "AFTER, NAME, GROUP, ACK, REJECT, LEAVE, FROM, STREAMPREFIX, NAMES, ERASURES,"
-                            + " FILTERVERSION, MAXDELIVERIES, COUNT, BLOCK, FIELDS or FORMAT");
+                    "AFTER, NAME, GROUP, ACK, REJECT, HOLD, LEAVE, FROM, STREAMPREFIX, NAMES,"
+                            + " ERASURES, FILTERVERSION, MAXDELIVERIES, COUNT, BLOCK, FIELDS or"
+                            + " FORMAT");
         }
     }
 
@@ -259,6 +282,10 @@ final class FeedArguments {
     /** Returns the delivery limit of a new group; 0 for none. */
     int maxDeliveries() {
         return maxDeliveries == null ? 0 : maxDeliveries;
+    }
+
+    StreamHolds holds() {
+        return new StreamHolds(holds);
     }
 
     boolean releases() {

@@ -17,6 +17,7 @@ import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.groups.Unacknowledged;
 import io.sierra.server.groups.internal.RejectedPage;
+import io.sierra.server.groups.internal.StreamHolds;
 import io.sierra.server.internal.PollerRegistry;
 import io.sierra.server.internal.PollerRegistry.MemberKey;
 import io.sierra.server.internal.PollerStatus;
@@ -92,12 +93,18 @@ final class GroupPoll extends FeedReply {
                                 && known.filterOptions().equals(arguments.filterOptions())
                         ? known
                         : null;
-        if (same != null && !rejects && same.tryAttach(poller, arguments.ack())) {
+        StreamHolds holds = arguments.holds();
+        boolean beginsHolding = !holds.isEmpty() && (same == null || same.holds().isEmpty());
+        boolean mustBlock = rejects || beginsHolding;
+        if (same != null && !mustBlock && same.tryAttach(poller, arguments.ack(), holds)) {
             return new Claim(poller, CompletableFuture.completedFuture(same));
         }
         CompletableFuture<PollingMember> joined = new CompletableFuture<>();
         Thread.startVirtualThread(() -> {
             try {
+                if (beginsHolding) {
+                    groups.requireHolds();
+                }
                 if (arguments.releases()) {
                     groups.requireReleases();
                 }
@@ -106,9 +113,9 @@ final class GroupPoll extends FeedReply {
                                 ? known.reject(arguments.rejections(), arguments.ack())
                                 : null;
                 if (same != null
-                        && page != null
-                        && same.store(page)
-                        && same.tryAttach(poller, arguments.ack())) {
+                        && mustBlock
+                        && (!rejects || tryStore(same, page))
+                        && same.tryAttach(poller, arguments.ack(), holds)) {
                     joined.complete(same);
                 } else {
                     PollingMember member =
@@ -124,6 +131,16 @@ final class GroupPoll extends FeedReply {
             poller.resume().run();
         });
         return new Claim(poller, joined);
+    }
+
+    /** Stores the rejections and the holds in one change. Blocks. */
+    private boolean tryStore(PollingMember member, @Nullable RejectedPage page)
+            throws GroupException, IOException {
+        if (page == null) {
+            return false;
+        }
+        member.hold(arguments.holds());
+        return member.store(page);
     }
 
     /** Waits for the checkpoints, because the consumer may at once join again on another node. */

@@ -70,7 +70,7 @@ record GroupToken(
     private static final int CHECKPOINT_BYTES = Character.BYTES + Long.BYTES + Integer.BYTES;
     private static final String MALFORMED = "is truncated, altered or not from EFEED GROUP";
     private static final List<State> DELIVERY_ORDER =
-            List.of(State.RELEASED, State.RESUMING, State.RETRYING, State.DELAYED);
+            List.of(State.HELD, State.RELEASED, State.RESUMING, State.RETRYING, State.DELAYED);
 
     /** A position, the low bits of its parking epoch, and what a late acknowledgement needs. */
     record Checkpoint(int partitionId, long next, int round, long parking, int hash) {}

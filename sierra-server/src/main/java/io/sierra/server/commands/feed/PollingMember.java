@@ -24,6 +24,7 @@ import io.sierra.server.groups.internal.PartitionState;
 import io.sierra.server.groups.internal.Receipt;
 import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.groups.internal.Rejection;
+import io.sierra.server.groups.internal.StreamHolds;
 import io.sierra.server.internal.PollerRegistry;
 import io.sierra.server.internal.PollerRegistry.MemberKey;
 import io.sierra.server.internal.PollerStatus;
@@ -39,6 +40,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +55,11 @@ import org.jspecify.annotations.Nullable;
 final class PollingMember extends TrackedMember implements NamedMember, PollerRegistry.GroupPoller {
     /** A poll's claim on a member. {@code resume} makes the poll read again. */
     record Poller(PollerStatus.Origin origin, Runnable resume) {}
+
+    /** The heap of a hold with the longest stream id. */
+    private static final long HOLD_BYTES = 640;
+
+    private static final long NOT_HELD = Long.MAX_VALUE;
 
     private final MemberKey key;
     private final UUID id;
@@ -123,6 +131,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         this.inherited = arguments.ack();
         this.rejections = arguments.rejections();
         this.poller = poller;
+        hold(arguments.holds());
         if (inherited != null && inherited.pace().window() > 0) {
             // Release 0.7.0 can pass on a window that earlier pages have grown.
             retryLimit = RetryWindow.limitAfter(inherited.streams().size());
@@ -136,15 +145,24 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         return readProblems;
     }
 
+    /** Replaces the holds. Must precede the acknowledgement, which frees revoked partitions. */
+    void hold(StreamHolds holds) {
+        var _ = tracker.apply(new GroupInstruction.Hold(holds));
+    }
+
     /**
      * Applies an acknowledgement, and makes a poll the member's only poll. Returns false if the
      * poll needs a new member: a page is unacknowledged, the page's partitions have moved, or the
-     * consumer has had another member since.
+     * consumer has had another member since, or has restarted during a hold.
      */
-    synchronized boolean tryAttach(Poller next, @Nullable GroupToken ack) {
+    synchronized boolean tryAttach(Poller next, @Nullable GroupToken ack, StreamHolds holds) {
         if (hasEnded || (ack != null && !ack.member().equals(id))) {
             return false;
         }
+        if (ack == null && heldSinceMillis(tracker.snapshot()) != NOT_HELD) {
+            return false;
+        }
+        hold(holds);
         if (ack != null && ack.cursor() == cursor) {
             boolean hasPage = tracker.snapshot().waiting() != null;
             acknowledgeThrough(cursor - 1);
@@ -321,6 +339,11 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     }
 
     @Override
+    public StreamHolds holds() {
+        return tracker.snapshot().holds();
+    }
+
+    @Override
     public List<Rejection> rejections() {
         return rejections;
     }
@@ -402,16 +425,30 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     /** An extension counts as activity, which prevents a timeout but not the report of a hang. */
     @Override
     public @Nullable Wait currentWait() {
-        InFlightTracker.AcknowledgementWait waiting = tracker.snapshot().waiting();
+        Snapshot state = tracker.snapshot();
+        InFlightTracker.AcknowledgementWait waiting = state.waiting();
+        long heldSinceMillis = heldSinceMillis(state);
+        if (heldSinceMillis < (waiting == null ? NOT_HELD : waiting.sinceMillis())) {
+            long heldNanos = TimeUnit.MILLISECONDS.toNanos(clock.millis() - heldSinceMillis);
+            return new Wait(name(), heldSinceMillis, clock.nanoTime() - heldNanos, lastPollNanos());
+        }
         return waiting == null
                 ? null
                 : new Wait(name(), waiting.sinceMillis(), waiting.sinceNanos(), lastPollNanos());
     }
 
+    private static long heldSinceMillis(Snapshot state) {
+        return state.owned().values().stream()
+                .flatMap(each -> Stream.ofNullable(each.failed().longestHeld()))
+                .mapToLong(FailedStream::dueMillis)
+                .min()
+                .orElse(NOT_HELD);
+    }
+
     /** The tracker's queue holds one long for each event, and doubles when it grows. */
     @Override
     public long extraBytes() {
-        return 2 * Long.BYTES * maxPageEvents;
+        return 2 * Long.BYTES * maxPageEvents + HOLD_BYTES * holds().size();
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.sierra.server.commands.internal.GroupRequests;
 import io.sierra.server.connection.Request;
 import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
+import io.sierra.server.groups.internal.GroupSettings;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +19,8 @@ import java.util.List;
  * {@code EGROUP <name> <FROM …|DELETE>}: moves the checkpoints of a consumer group, or deletes it.
  * {@code EGROUP <name> <MAXDELIVERIES n [BACKOFF ms]|RETRY [stream]|SKIP stream [VERSION n]>}:
  * configures when events are parked, or resumes parked streams. {@code EGROUP <name> EXTEND
- * <consumer> <ms>}: gives a polling member more time.
+ * <consumer> <ms>}: gives a polling member more time. {@code EGROUP <name> INFO}: returns the
+ * settings.
  */
 public final class GroupCommand implements ServerCommand {
     private static final long MAX_MILLIS = 3_600_000;
@@ -48,6 +50,16 @@ public final class GroupCommand implements ServerCommand {
             });
         }
         String name = GroupRequests.takeGroup(words);
+        if (words.takeKeyword("INFO")) {
+            words.requireEnd();
+            BlockingOperation work =
+                    groups -> {
+                        GroupSettings settings = groups.settingsOf(name);
+                        return () ->
+                                GroupReplies.writeSettings(settings, client.connection().reply());
+                    };
+            return new Request.Now(() -> begin(name, work, client), client::hasRequestsUnderWay);
+        }
         if (words.takeKeyword("DELETE")) {
             words.requireEnd();
             return new Request.Now(

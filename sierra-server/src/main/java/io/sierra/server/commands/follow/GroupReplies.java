@@ -14,6 +14,7 @@ import io.sierra.server.groups.Group.Timeout;
 import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.groups.internal.GroupReport;
+import io.sierra.server.groups.internal.GroupSettings;
 import io.sierra.server.groups.internal.GroupSummary;
 import io.sierra.server.resp.ReplyKey;
 import io.sierra.server.resp.RespWriter;
@@ -28,7 +29,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the replies to {@code ESUBS GROUPS} and {@code ESUBS GROUP}. */
+/** Writes the replies to {@code ESUBS GROUPS}, {@code ESUBS GROUP} and {@code EGROUP INFO}. */
 final class GroupReplies {
     private static final ReplyKey GROUP = ReplyKey.of("group");
     private static final ReplyKey LAG = ReplyKey.of("lag");
@@ -52,6 +53,18 @@ final class GroupReplies {
     private static final Pattern CURSOR = Pattern.compile("(\\d{1,5})/(.+)", Pattern.DOTALL);
 
     private GroupReplies() {}
+
+    static void writeSettings(GroupSettings settings, RespWriter out) {
+        out.mapHeader(4);
+        out.bulk("filter_version");
+        out.integer(settings.filterVersion());
+        out.key(MEMBERS);
+        out.integer(settings.liveMembers());
+        out.key(MAX_DELIVERIES);
+        out.integer(settings.maxDeliveries());
+        out.key(BACKOFF);
+        out.integer(settings.backoffMillis());
+    }
 
     /** Replies with a page of one group's parked and delayed streams. */
     static void answerPage(Words words, Client client) {

@@ -129,10 +129,13 @@ final class FailedStreamReader {
     private boolean tryChoose(EventView event) {
         boolean isSuspect = next < stream.attempts().suspectsEnd();
         StreamProgress progress = progressAt(next + 1, version + 1);
+        // The outcome of a slow retry arrives after its hold, and must adjust the retry window too.
+        boolean adjustsWindow =
+                isProbe() || (stream.state() == FailedStream.State.HELD && chosenEvents == 0);
         if (!batch.tryAdd(
                 event,
                 new RetriedEvent(
-                        next, version, progress, isProbe(), isSuspect, stream.hasPriority()))) {
+                        next, version, progress, adjustsWindow, isSuspect, stream.hasPriority()))) {
             return false;
         }
         next++;

@@ -6,6 +6,7 @@ import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.groups.internal.Rejection;
 import io.sierra.server.groups.internal.RetriedEvent;
+import io.sierra.server.groups.internal.StreamHolds;
 import io.sierra.server.groups.internal.StreamProgress;
 import io.sierra.server.internal.ConsumerClock;
 import io.sierra.storage.read.EventView;
@@ -81,6 +82,9 @@ public final class InFlightTracker {
 
         /** Lets the client keep its unacknowledged events, even in revoked partitions. */
         record Extend(long millis) implements GroupInstruction {}
+
+        /** Replaces the streams to withhold. Comes from a poll instead of the group. */
+        record Hold(StreamHolds holds) implements GroupInstruction {}
     }
 
     /**
@@ -102,7 +106,7 @@ public final class InFlightTracker {
     /**
      * A consistent copy of the tracker's state.
      *
-     * @param instructions the number of instructions applied
+     * @param instructions the number of the group's instructions applied
      * @param assignment changes with each instruction that invalidates a page that is being read
      * @param reading the partitions being read, by id, with their redelivery filters
      * @param owned the same for all partitions of the member, including the revoked partitions
@@ -130,7 +134,8 @@ public final class InFlightTracker {
             boolean isFull,
             Map<Integer, Long> rounds,
             List<StreamProgress> unstored,
-            List<RetriedEvent> retries) {}
+            List<RetriedEvent> retries,
+            StreamHolds holds) {}
 
     /** All partitions that the member has owned in this generation, by id. */
     private final Map<Integer, PartitionProgress> partitions = new HashMap<>();
@@ -158,6 +163,7 @@ public final class InFlightTracker {
     private final ConsumerClock clock;
     private final RetryWindow retryWindow;
     private RetryTracker retries;
+    private StreamHolds holds = StreamHolds.NONE;
     private boolean isFull;
     private long nextCursor;
 
@@ -176,6 +182,7 @@ public final class InFlightTracker {
         this.retryWindow = new RetryWindow(clock.nanoTime());
         this.retries = new RetryTracker(retryWindow, clock);
         this.acknowledgedNanos = clock.nanoTime();
+        this.extendedUntilNanos = acknowledgedNanos;
     }
 
     /** Returns true if the event must be sent. Otherwise records the event as skipped. */
@@ -222,7 +229,7 @@ public final class InFlightTracker {
 
     /** Returns the retries that may start now. */
     public synchronized RetryOffer retryOffer() {
-        return isPaused ? RetryOffer.NONE : retries.offer(reading.values());
+        return isPaused ? RetryOffer.NONE : retries.offer(reading.values(), holds);
     }
 
     /** Whether a subscriber may be sent an event. */
@@ -431,7 +438,7 @@ public final class InFlightTracker {
 
     /** Applies an instruction. Returns null if the partitions to read are unchanged. */
     public synchronized @Nullable AssignmentChange apply(GroupInstruction instruction) {
-        instructions++;
+        instructions += instruction instanceof GroupInstruction.Hold ? 0 : 1;
         boolean hasChanged =
                 switch (instruction) {
                     case GroupInstruction.Assign assign -> applyAssignment(assign);
@@ -444,6 +451,11 @@ public final class InFlightTracker {
                     case GroupInstruction.OfferRetries offer -> {
                         assignment += isFull == offer.isFull() ? 0 : 1;
                         isFull = offer.isFull();
+                        yield false;
+                    }
+                    case GroupInstruction.Hold hold -> {
+                        assignment += holds.equals(hold.holds()) ? 0 : 1;
+                        holds = hold.holds();
                         yield false;
                     }
                     case GroupInstruction.Extend(long millis) -> {
@@ -565,7 +577,8 @@ public final class InFlightTracker {
 
     public synchronized Snapshot snapshot() {
         long now = clock.nanoTime();
-        boolean isExtended = !unacknowledged.isEmpty() && now - extendedUntilNanos < 0;
+        boolean hasWork = !unacknowledged.isEmpty() || !holds.isEmpty();
+        boolean isExtended = hasWork && now - extendedUntilNanos < 0;
         Map<Integer, Long> positions = new HashMap<>();
         Map<Integer, Long> givenUp = new HashMap<>();
         Map<Integer, RedeliveryFilter> filters = new HashMap<>();
@@ -580,7 +593,8 @@ public final class InFlightTracker {
             owned.put(partition.id, partition.redelivery);
             unstored.addAll(partition.unstored.values());
             positions.put(partition.id, partition.acknowledged);
-            if (partition.inFlight == 0 || (now - deadline >= 0 && !isExtended)) {
+            boolean isFinished = partition.inFlight == 0 || (now - deadline >= 0 && !isExtended);
+            if (isFinished && holds.in(partition.id).isEmpty()) {
                 givenUp.put(partition.id, partition.acknowledged);
             }
         });
@@ -604,6 +618,7 @@ public final class InFlightTracker {
                 isFull,
                 rounds(),
                 unstored,
-                retries.unacknowledged());
+                retries.unacknowledged(),
+                holds);
     }
 }

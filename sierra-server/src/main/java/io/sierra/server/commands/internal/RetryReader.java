@@ -136,6 +136,7 @@ public final class RetryReader {
     public Batch readReleased(long maxEvents, IntToLongFunction ends)
             throws SharedThreads.InArchiveException {
         unreadable.values().removeIf(millis -> millis <= offer.nowMillis());
+        readStreams(headsOf(State.HELD), _ -> maxEvents, ends);
         readStreams(headsOf(State.RELEASED), _ -> maxEvents, ends);
         return batch.build();
     }

@@ -4,6 +4,7 @@ import io.sierra.server.groups.internal.FailedStream.State;
 import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.groups.internal.Rejection;
 import io.sierra.server.groups.internal.RetriedEvent;
+import io.sierra.server.groups.internal.StreamHolds;
 import io.sierra.server.internal.ConsumerClock;
 import java.util.Collection;
 import java.util.HashMap;
@@ -97,7 +98,7 @@ final class RetryTracker {
         return event;
     }
 
-    RetryOffer offer(Collection<PartitionProgress> reading) {
+    RetryOffer offer(Collection<PartitionProgress> reading, StreamHolds holds) {
         if (reading.stream().allMatch(each -> each.redelivery.failed().isEmpty())) {
             window.reset();
             return RetryOffer.NONE;
@@ -110,12 +111,16 @@ final class RetryTracker {
         boolean hasProbes = false;
         boolean hasResuming = false;
         for (PartitionProgress partition : reading) {
-            FailedStreams streams = partition.redelivery.failed();
+            FailedStreams streams =
+                    holds.deliverableOf(partition.id, partition.redelivery.failed());
             boolean probes =
                     streams.firstDue(State.DELAYED, now) != null
                             || streams.firstDue(State.RETRYING, now) != null;
             boolean resumes = streams.firstDue(State.RESUMING, now) != null;
-            if (probes || resumes || streams.firstDue(State.RELEASED, now) != null) {
+            if (probes
+                    || resumes
+                    || streams.hasHeld()
+                    || streams.firstDue(State.RELEASED, now) != null) {
                 due.put(
                         partition.id,
                         new RetryOffer.Partition(

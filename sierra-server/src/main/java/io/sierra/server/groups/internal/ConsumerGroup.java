@@ -136,16 +136,24 @@ public record ConsumerGroup(
 
     /** Returns a member's partitions beyond its fair share, and those that only others can read. */
     public Set<Integer> partitionsToMove(UUID member) {
+        return partitionsToMove(member, StreamHolds.NONE);
+    }
+
+    /** Omits the partitions of held streams, and chooses other partitions instead. */
+    public Set<Integer> partitionsToMove(UUID member, StreamHolds holds) {
         Set<Integer> degraded = degraded();
         Set<Integer> found = new HashSet<>();
         int surplus = surplusOf(member);
         for (int id : partitionsOf(member).reversed().keySet()) {
+            if (holds.partitionIds().contains(id)) {
+                continue;
+            }
             if (degraded.contains(id)) {
                 List<UUID> readers = Group.readersOf(id, members);
                 if (!readers.isEmpty() && !readers.contains(member)) {
                     found.add(id);
                 }
-            } else if (surplus-- > 0) {
+            } else if (!partitions.get(id).failed().hasHeld() && surplus-- > 0) {
                 found.add(id);
             }
         }
@@ -344,18 +352,26 @@ public record ConsumerGroup(
         return partitions.stream().mapToInt(partition -> partition.failed().size()).sum();
     }
 
+    /** Returns the number of streams that count toward the group's limit. */
+    public int unreleasedCount() {
+        return failedCount() - count(State.RELEASED) - count(State.HELD);
+    }
+
     public int count(State state) {
         return partitions.stream().mapToInt(partition -> partition.failed().in(state).size()).sum();
     }
 
     /**
      * Returns true if so many streams are delayed that rejections must not park them. Includes the
-     * streams whose delay an operator has just ended.
+     * streams whose delay an operator has just ended, and the held retries.
      */
     public boolean isInOutage() {
         long requested =
                 partitions.stream()
-                        .flatMap(partition -> partition.failed().in(State.RETRYING).stream())
+                        .flatMap(partition ->
+                                Stream.concat(
+                                        partition.failed().in(State.RETRYING).stream(),
+                                        partition.failed().in(State.HELD).stream()))
                         .filter(stream -> stream.attempts().deliveries() > 0)
                         .limit(OUTAGE_STREAMS)
                         .count();
@@ -436,8 +452,11 @@ public record ConsumerGroup(
         long delay =
                 RedeliveryBackoff.delayMillis(
                         backoffMillis, stream.attempts().crashes() + 1, maxDeliveries);
+        // One lost redelivery must not end a hold, because the member has the event's outcome.
+        boolean keepsHold =
+                stream.state() == State.HELD && stream.attempts().suspectsEnd() <= event.sequence();
         FailedStream next =
-                isSole
+                isSole && !keepsHold
                         ? stream.advancedTo(event.sequence(), event.version())
                                 .crashed(maxDeliveries, isInOutage(), nowMillis + delay)
                         : stream.suspecting(event.sequence());

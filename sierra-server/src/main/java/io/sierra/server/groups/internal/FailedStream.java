@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param version the stream version at the cursor, or a lower version
  * @param sequence the partition sequence from which the stream's events are unacknowledged
  * @param epoch grows with each rejection, which voids the acknowledgements in flight
- * @param dueMillis the end of the latest delay or the time of a requested retry, which orders the
- *     streams of one state
+ * @param dueMillis the end of the latest delay, the time of a requested retry or the start of a
+ *     hold, which orders the streams of one state
  */
 public record FailedStream(
         String id,
@@ -31,7 +31,7 @@ public record FailedStream(
 
     private static final long FNV_PRIME = 0x100_0000_01b3L;
 
-    /** The states, whose names are stored, except that of {@link #RELEASED}. */
+    /** The states, whose names are stored, except {@link #RELEASED} and {@link #HELD}. */
     public enum State {
         /** The failed event is retried at {@code dueMillis}. */
         DELAYED,
@@ -43,6 +43,8 @@ public record FailedStream(
         RESUMING,
         /** Like {@link #RESUMING}, but without a failure. The events precede new events. */
         RELEASED,
+        /** Like {@link #RELEASED}, but the partition's owner has begun the event at the cursor. */
+        HELD,
 
         /** A node before release 0.7.0 rereads the partition for this stream. */
         REREADING;
@@ -56,7 +58,9 @@ public record FailedStream(
                                 isWaiting() || this == REREADING; // an operator, or a newer node
                         case DELAYED -> isDeliverable(); // a crash
                         case PARKED -> isDeliverable(); // the delivery limit
-                        case RELEASED, REREADING -> false;
+                        case HELD -> isDeliverable();
+                        case RELEASED -> this == HELD;
+                        case REREADING -> false;
                     };
         }
 
@@ -75,7 +79,7 @@ public record FailedStream(
 
         /** Returns true if the stream's events need not wait for the success of a retry. */
         public boolean isCatchingUp() {
-            return this == RESUMING || this == RELEASED;
+            return this == RESUMING || this == RELEASED || this == HELD;
         }
     }
 
@@ -166,6 +170,27 @@ public record FailedStream(
         return to(State.PARKED, /* due= */ 0, attempts);
     }
 
+    /** Begins a hold, unless the stream is already held, or has to wait anyway. */
+    public FailedStream heldIfDue(long nowMillis) {
+        boolean isDue =
+                state == State.RETRYING || (state.isDeliverable() && dueMillis <= nowMillis);
+        return isDue && state != State.HELD ? to(State.HELD, nowMillis, attempts) : this;
+    }
+
+    /** Ends a hold without an outcome, so a rejected event is a due retry again. */
+    public FailedStream withoutHold() {
+        if (state != State.HELD) {
+            return this;
+        }
+        return attempts.rejections > 0
+                ? to(State.DELAYED, dueMillis, attempts)
+                : to(State.RELEASED, /* due= */ 0, attempts);
+    }
+
+    private boolean isReleasedOrHeld() {
+        return state == State.RELEASED || state == State.HELD;
+    }
+
     /** Moves the cursor forward. */
     public FailedStream advancedTo(long newSequence, long newVersion) {
         FailedStream moved =
@@ -179,7 +204,7 @@ public record FailedStream(
                         attempts);
         return newSequence > sequence
                 ? moved.to(
-                        state.isCatchingUp() ? state : State.RESUMING,
+                        isReleasedOrHeld() ? State.RELEASED : State.RESUMING,
                         /* due= */ 0,
                         attempts.restartedAt(newSequence))
                 : moved;
@@ -196,10 +221,15 @@ public record FailedStream(
      */
     public FailedStream crashed(int maxDeliveries, boolean isOutage, long retryMillis) {
         Attempts more = attemptsWith(attempts.crashes + 1, sequence);
-        if ((isOutage ? more.crashes : more.failures()) >= maxDeliveries) {
+        if (isParkedByCrash(maxDeliveries, isOutage)) {
             return to(State.PARKED, /* due= */ 0, more);
         }
-        return to(state == State.RELEASED ? state : State.DELAYED, retryMillis, more);
+        return to(isReleasedOrHeld() ? State.RELEASED : State.DELAYED, retryMillis, more);
+    }
+
+    /** Returns true if one more crash would park the event at the cursor. */
+    public boolean isParkedByCrash(int maxDeliveries, boolean isOutage) {
+        return (isOutage ? attempts.crashes : attempts.failures()) + 1 >= maxDeliveries;
     }
 
     /** Voids the acknowledgements of the events that are in flight. */

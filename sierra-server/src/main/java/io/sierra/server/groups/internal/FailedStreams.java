@@ -102,6 +102,14 @@ public final class FailedStreams {
                 : queue.subSet(bound(state, Long.MIN_VALUE), bound(state, Long.MAX_VALUE));
     }
 
+    public boolean hasHeld() {
+        return longestHeld() != null;
+    }
+
+    public @Nullable FailedStream longestHeld() {
+        return firstDue(State.HELD, Long.MAX_VALUE);
+    }
+
     /** Returns the first stream of a state, or null if no such stream is due. */
     public @Nullable FailedStream firstDue(State state, long nowMillis) {
         // A requested retry is due even if the clock of the requesting node is ahead.
@@ -112,7 +120,9 @@ public final class FailedStreams {
     /** Returns the next stream of the same state, or null if no further stream is due. */
     public @Nullable FailedStream nextDue(FailedStream previous, long nowMillis) {
         FailedStream next = queue.higher(previous);
-        return next != null && next.state() == previous.state() && rankOf(next) <= nowMillis
+        return next != null
+                        && next.state() == previous.state()
+                        && (next.state() == State.HELD || rankOf(next) <= nowMillis)
                 ? next
                 : null;
     }

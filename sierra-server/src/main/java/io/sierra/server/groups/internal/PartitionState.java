@@ -65,7 +65,11 @@ public record PartitionState(long next, @Nullable UUID owner, PartitionFailures 
                 new PartitionState(next, newOwner, failures.withoutCaughtUp(next));
         return failed().isEmpty() || Objects.equals(owner, newOwner)
                 ? partition
-                : partition.restarted();
+                : partition.withoutHolds().restarted();
+    }
+
+    public PartitionState withoutHolds() {
+        return changing(State.HELD, FailedStream::withoutHold);
     }
 
     /** Starts a parking epoch, which makes the owner read the partition from its checkpoint. */

@@ -1,0 +1,105 @@
+package io.sierra.server.groups;
+
+import io.sierra.server.groups.internal.ConsumerGroup;
+import io.sierra.server.groups.internal.FailedStream;
+import io.sierra.server.groups.internal.FailedStream.State;
+import io.sierra.server.groups.internal.FailedStreams;
+import io.sierra.server.groups.internal.PartitionState;
+import io.sierra.server.groups.internal.RedeliveryBackoff;
+import io.sierra.server.groups.internal.StreamHolds;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.BiFunction;
+
+/**
+ * The {@link State#HELD} streams in the partitions of one member. A poll's {@link StreamHolds} only
+ * say which streams to withhold now. The stored state lasts until the member has reported the held
+ * event's outcome, so the state also covers a lost reply, and a move to another node.
+ */
+record HeldStreams(ConsumerGroup group, UUID member) {
+    boolean exist() {
+        return group.partitions().stream()
+                .anyMatch(each -> member.equals(each.owner()) && each.failed().hasHeld());
+    }
+
+    /** Marks the streams that only the holds keep from being delivered. */
+    ConsumerGroup begin(StreamHolds holds, long nowMillis) {
+        if (holds.isEmpty()) {
+            return group;
+        }
+        return withEachPartition((id, partition) -> {
+            FailedStreams streams = partition.failed();
+            for (String streamId : holds.in(id)) {
+                FailedStream stream = streams.find(streamId);
+                if (stream != null) {
+                    streams = streams.with(stream.heldIfDue(nowMillis));
+                }
+            }
+            return partition.with(streams);
+        });
+    }
+
+    /** Ends all holds without a failure. */
+    ConsumerGroup release() {
+        return withEachPartition((_, partition) -> partition.withoutHolds());
+    }
+
+    /**
+     * Ends the holds after a crash, except the {@code kept} holds. The crash counts against each
+     * held event, because such an event is seldom the member's only event.
+     */
+    ConsumerGroup fail(StreamHolds kept, long nowMillis, long backoffMillis) {
+        return withEachPartition((id, partition) ->
+                partition.changing(
+                        State.HELD,
+                        stream ->
+                                kept.in(id).contains(stream.id())
+                                        ? stream
+                                        : crashed(stream, nowMillis, backoffMillis)));
+    }
+
+    private FailedStream crashed(FailedStream stream, long nowMillis, long backoffMillis) {
+        int limit = group.maxDeliveries();
+        if (limit == 0) {
+            return stream.withoutHold();
+        }
+        long delayMillis =
+                RedeliveryBackoff.delayMillis(
+                        backoffMillis, stream.attempts().crashes() + 1, limit);
+        // The fence keeps an unacknowledged redelivery from counting as well.
+        return stream.crashed(limit, group.isInOutage(), nowMillis + delayMillis).fenced();
+    }
+
+    /**
+     * Returns true if the member holds an event that one more crash would park. The member then
+     * receives nothing else, so that a poison event does not get a slow event parked.
+     *
+     * @param earliestMillis older holds are ignored, because their handlers may never return
+     */
+    boolean needIsolation(StreamHolds holds, long earliestMillis) {
+        if (holds.isEmpty() || group.maxDeliveries() == 0) {
+            return false;
+        }
+        for (int id : group.partitionsOf(member).keySet()) {
+            for (FailedStream stream : group.partitions().get(id).failed().in(State.HELD)) {
+                if (holds.in(id).contains(stream.id())
+                        && stream.dueMillis() >= earliestMillis
+                        && stream.attempts().crashes() > 0
+                        && stream.isParkedByCrash(group.maxDeliveries(), group.isInOutage())) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private ConsumerGroup withEachPartition(
+            BiFunction<Integer, PartitionState, PartitionState> change) {
+        List<PartitionState> states = new ArrayList<>(group.partitions());
+        for (int id : group.partitionsOf(member).keySet()) {
+            states.set(id, change.apply(id, states.get(id)));
+        }
+        return group.withPartitions(states);
+    }
+}
