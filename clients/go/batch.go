@@ -1,179 +1,126 @@
 package sierradb
 
 import (
-	"context"
-	"errors"
-	"fmt"
-	"log/slog"
-	"runtime/debug"
+	"maps"
 	"slices"
-	"sync"
+	"sync/atomic"
 	"time"
 )
 
-// pageBudget is the time after which a worker begins no further event of a page, so that other members get their share.
-const pageBudget = 5 * time.Second
+const (
+	// pageBudget is the time after which a worker begins no further event of a page, so that other members get their share.
+	pageBudget = 5 * time.Second
+	// holdAfter is the time for which a page waits for its last handlers, before the worker polls for its free slots.
+	holdAfter = 250 * time.Millisecond
+	// maxHolds is the server's limit for one poll.
+	maxHolds = 1000
+)
 
-var errHandlerExited = errors.New("the handler called runtime.Goexit")
-
-// A batch runs a handler for the events of one page. Events begin in the page's order, and one at a time for a stream.
+// A batch settles the events of one page. Events begin in the page's order, and one at a time for a stream.
 type batch struct {
-	handler func(context.Context, Event) error
-	timeout time.Duration
-	cutoff  time.Time
+	pool      *handlerPool
+	token     string
+	cutoff    time.Time
+	lastBegin time.Time
+	abandoned atomic.Bool
 
-	mu        sync.Mutex
-	waiting   []Event
-	running   map[streamKey]time.Time // when each running handler began
-	rejected  map[streamKey]bool
-	result    []rejection
-	abandoned bool
+	unsettled []Event // running or waiting
+	failures  []rejection
 }
 
-// A streamKey identifies a stream, whose id can occur in several partitions.
-type streamKey struct {
-	partition int64
-	stream    string
-}
-
-func keyOf(event Event) streamKey { return streamKey{event.Partition, event.Stream} }
-
-func newBatch(events []Event, handler func(context.Context, Event) error, timeout time.Duration) *batch {
-	return &batch{
-		handler:  handler,
-		timeout:  timeout,
-		cutoff:   time.Now().Add(pageBudget),
-		waiting:  events,
-		running:  map[streamKey]time.Time{},
-		rejected: map[streamKey]bool{},
+func newBatch(pool *handlerPool, page *Page) *batch {
+	now := time.Now()
+	b := &batch{pool: pool, token: page.Token, cutoff: now.Add(pageBudget), lastBegin: now, unsettled: page.Events}
+	for key := range pool.verdicts {
+		b.settle(key)
 	}
+	pool.ageVerdicts()
+	return b
 }
 
-// run returns once no handler is running, with a rejection for the first failed or unhandled event of each stream.
-func (b *batch) run(ctx context.Context, concurrency int) []rejection {
-	if concurrency <= 1 {
-		b.drain(ctx)
-	} else {
-		var handlers sync.WaitGroup
-		for range min(concurrency, len(b.waiting)) {
-			handlers.Go(func() { b.drain(ctx) })
+// run handles events until no handler is running, or until the next poll should hold the running handlers' streams.
+// It also returns when the channel is closed.
+func (b *batch) run(mayHold bool, interrupt <-chan struct{}) {
+	for {
+		for len(b.pool.finished) > 0 {
+			b.collect(<-b.pool.finished)
 		}
-		handlers.Wait()
-	}
-	for _, event := range b.waiting {
-		b.reject(event, nil)
-	}
-	return b.result
-}
-
-// drain handles events until none can begin. The events behind a running handler are left to that handler's goroutine.
-func (b *batch) drain(ctx context.Context) {
-	for ctx.Err() == nil && !b.hasOverdueHandler() {
-		event, ok := b.begin()
-		if !ok {
+		b.beginEvents()
+		if len(b.pool.running) == 0 {
 			return
 		}
-		b.handle(ctx, event)
+
+		var holdDue <-chan time.Time
+		if mayHold && b.pool.hasFreeSlot() && len(b.pool.running) <= maxHolds {
+			if len(b.unsettled) == 0 {
+				return
+			}
+			holdDue = time.After(holdAfter - time.Since(b.lastBegin))
+		}
+		select {
+		case v := <-b.pool.finished:
+			b.collect(v)
+		case <-interrupt:
+			return
+		case <-holdDue:
+			return
+		}
 	}
 }
 
-// begin takes the first waiting event whose stream is free.
-func (b *batch) begin() (Event, bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+// beginEvents fills the free slots with the first events whose streams are free.
+func (b *batch) beginEvents() {
 	now := time.Now()
-	if b.abandoned || !now.Before(b.cutoff) {
-		return Event{}, false
+	if b.pool.working.Err() != nil || b.abandoned.Load() || !now.Before(b.cutoff) {
+		return
 	}
-	for i, event := range b.waiting {
-		key := keyOf(event)
-		if _, busy := b.running[key]; !busy && !b.rejected[key] {
-			b.waiting = slices.Delete(b.waiting, i, i+1)
-			b.running[key] = now
-			return event, true
+	for _, event := range b.unsettled {
+		if !b.pool.hasFreeSlot() {
+			return
+		}
+		if !b.pool.running[keyOf(event)] {
+			b.pool.begin(event)
+			b.lastBegin = now
 		}
 	}
-	return Event{}, false
 }
 
-func (b *batch) finish(event Event) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	delete(b.running, keyOf(event))
-}
-
-// handle calls the handler, and rejects the event unless the handler returns nil in time.
-func (b *batch) handle(ctx context.Context, event Event) {
-	defer b.finish(event)
-	returned := false
-	defer func() {
-		if value := recover(); value != nil {
-			b.fail(ctx, event, fmt.Errorf("panic: %v", value), "stack", string(debug.Stack()))
-		} else if !returned {
-			b.fail(ctx, event, errHandlerExited)
-		}
-	}()
-	timedOut, err := b.call(ctx, event)
-	returned = true
-
-	_, chosen := errors.AsType[*redeliveryError](err)
-	switch {
-	case timedOut:
-		b.fail(ctx, event, fmt.Errorf("the handler exceeded its timeout of %v", b.timeout), "result", err)
-	case chosen:
-		b.reject(event, err)
-	case err != nil && ctx.Err() != nil: // stopping the worker is no failure of the event
-		b.reject(event, nil)
-	case err != nil:
-		b.fail(ctx, event, err)
+func (b *batch) collect(v verdict) {
+	if v.interrupted {
+		b.abandon()
 	}
+	b.pool.collect(v)
+	b.settle(v.key)
 }
 
-func (b *batch) call(ctx context.Context, event Event) (timedOut bool, err error) {
-	if b.timeout == 0 {
-		return false, b.handler(ctx, event)
+// settle applies a stream's verdict, if the verdict concerns the stream's next event in this page.
+func (b *batch) settle(key streamKey) {
+	isOfStream := func(event Event) bool { return keyOf(event) == key }
+	v, next := b.pool.verdicts[key], slices.IndexFunc(b.unsettled, isOfStream)
+	if v == nil || next < 0 || b.unsettled[next].ID != v.eventID {
+		return
 	}
-	deadline := time.Now().Add(b.timeout)
-	ctx, cancel := context.WithDeadline(ctx, deadline)
-	defer cancel()
-	err = b.handler(ctx, event)
-	return !time.Now().Before(deadline), err
-}
-
-func (b *batch) fail(ctx context.Context, event Event, failure error, details ...any) {
-	attributes := append([]any{"stream", event.Stream, "version", event.Version, "error", failure}, details...)
-	slog.WarnContext(ctx, "sierradb: rejecting an event", attributes...)
-	b.reject(event, failure)
-}
-
-// reject holds back a stream from the event on. Without a failure, the event is released.
-func (b *batch) reject(event Event, failure error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if key := keyOf(event); !b.rejected[key] {
-		b.rejected[key] = true
-		b.result = append(b.result, rejection{partition: event.Partition, sequence: event.Sequence, failure: failure})
+	delete(b.pool.verdicts, key)
+	if v.failure == nil {
+		b.unsettled = slices.Delete(b.unsettled, next, next+1)
+		return
 	}
+	b.failures = append(b.failures, rejectionOf(b.unsettled[next], v.failure))
+	b.unsettled = slices.DeleteFunc(b.unsettled, isOfStream)
 }
 
-// abandon lets no further event begin.
-func (b *batch) abandon() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.abandoned = true
-}
-
-// hasOverdueHandler reports whether a handler is still running after its timeout.
-func (b *batch) hasOverdueHandler() bool {
-	if b.timeout == 0 {
-		return false
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for _, began := range b.running {
-		if time.Since(began) >= b.timeout {
-			return true
+// settlement rejects the failed events, releases the unsettled events, and holds the streams of the running handlers.
+func (b *batch) settlement() settlement {
+	rejections := slices.Clone(b.failures)
+	released := map[streamKey]bool{}
+	for _, event := range b.unsettled {
+		if key := keyOf(event); !released[key] {
+			released[key] = true
+			rejections = append(rejections, rejectionOf(event, nil))
 		}
 	}
-	return false
+	return settlement{token: b.token, rejections: rejections, holds: slices.Collect(maps.Keys(b.pool.running))}
 }
+
+// abandon lets no further event begin. It is safe to call from any goroutine.
+func (b *batch) abandon() { b.abandoned.Store(true) }

@@ -35,8 +35,9 @@ var clientClusters sync.Map
 
 func clusterOf(client *redis.Client) *cluster {
 	key, options := weak.Make(client), *client.Options()
+	gate := newHandshakeGate()
 	open := func(block time.Duration) connection {
-		s := newSocket(&options, block)
+		s := newSocket(&options, block, gate)
 		s.origin = key
 		return s
 	}

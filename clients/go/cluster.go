@@ -27,6 +27,7 @@ type cluster struct {
 	slots chan struct{} // has an element for each pooled connection in use
 
 	consistentScan, appendMany shortcut
+	turns                      *turnQueues
 
 	mu      sync.Mutex
 	current int // index into nodes
@@ -37,19 +38,20 @@ type node struct {
 	open func(block time.Duration) connection
 
 	// Guarded by cluster.mu.
-	idle        []connection
-	silence     time.Duration // for how long abandoned requests have waited since the last reply
-	abandonedAt time.Time
-	avoidUntil  time.Time
+	idle         []connection
+	silence      time.Duration // for how long abandoned requests have waited since the last reply
+	countedUntil time.Time     // the last reply or abandoned request
+	avoidUntil   time.Time
 }
 
 func newNode(settings redis.Options) *node {
-	return &node{open: func(block time.Duration) connection { return newSocket(&settings, block) }}
+	gate := newHandshakeGate()
+	return &node{open: func(block time.Duration) connection { return newSocket(&settings, block, gate) }}
 }
 
 func newCluster(poolSize int, nodes ...*node) *cluster {
 	poolSize = positiveOr(poolSize, connectionsPerProcessor*runtime.GOMAXPROCS(0))
-	return &cluster{nodes: nodes, slots: make(chan struct{}, poolSize)}
+	return &cluster{nodes: nodes, slots: make(chan struct{}, poolSize), turns: newTurnQueues()}
 }
 
 func (c *cluster) currentNode() *node {
@@ -85,7 +87,7 @@ func (c *cluster) put(n *node, conn connection) {
 func (c *cluster) replied(n *node, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	n.silence, n.avoidUntil = 0, time.Time{}
+	n.silence, n.countedUntil, n.avoidUntil = 0, time.Now(), time.Time{}
 	if isRetryable(err) {
 		c.moveFrom(n)
 	}
@@ -107,8 +109,8 @@ func (c *cluster) disconnected(n *node, err error) {
 // abandoned records a request whose caller gave up. Otherwise, callers with short deadlines would never fail over.
 func (c *cluster) abandoned(n *node, waited time.Duration) {
 	c.mu.Lock()
-	n.silence += min(waited, time.Since(n.abandonedAt)) // concurrent waits count once
-	n.abandonedAt = time.Now()
+	n.silence += min(waited, time.Since(n.countedUntil)) // concurrent waits count once
+	n.countedUntil = time.Now()
 	silence := n.silence
 	c.mu.Unlock()
 	if silence >= abandonedSilence {

@@ -11,18 +11,18 @@ import (
 const maxEventsPerCommand = 100
 
 // storeWrites sends the writes as one EMAPPEND if possible, or else as a transaction with the same event ids.
-func (tx *Tx) storeWrites() (map[string]int64, error) {
+func (tx *Tx) storeWrites() (committed, error) {
 	if !tx.fitsAppendMany() || !tx.store.cluster.appendMany.isAvailable() {
 		return tx.store.commit(tx.ctx, tx.checks(), tx.writes)
 	}
-	versions, err := tx.appendMany()
+	stored, err := tx.appendMany()
 	rejection, rejected := errors.AsType[*Error](err)
 	switch {
 	case rejected && rejection.Code == "NOPERM" && strings.Contains(rejection.Message, "'emappend'"):
 		tx.store.cluster.appendMany.suspend()
 	case rejected && rejection.Code == "INVALIDARG": // EMAPPEND takes a stream id such as "metadata" for an option
 	default:
-		return versions, err
+		return stored, err
 	}
 	mayBeStored := isRetryTimeout(err) // wraps a rejection that has followed an unknown outcome
 	return tx.store.resumeCommit(tx.ctx, mayBeStored, tx.checks(), tx.writes)
@@ -38,7 +38,7 @@ func (tx *Tx) fitsAppendMany() bool {
 		!slices.ContainsFunc(tx.writes, func(w write) bool { return !w.isAppend() || w.stream != first.stream })
 }
 
-func (tx *Tx) appendMany() (map[string]int64, error) {
+func (tx *Tx) appendMany() (committed, error) {
 	read := tx.reads[0]
 	words := command{"EMAPPEND", read.key}
 	for _, w := range tx.writes {
@@ -49,13 +49,17 @@ func (tx *Tx) appendMany() (map[string]int64, error) {
 	}
 	reply, err := tx.store.write(tx.ctx, words)
 	if err != nil {
-		return nil, err
+		return committed{}, err
 	}
 	var d decoder
 	events := d.tuple(d.field(reply, "events"), len(tx.writes))
 	version := d.integer(d.field(events[len(events)-1], "stream_version"))
-	if d.err != nil {
-		return nil, &RetryTimeoutError{OutcomeUnknown: true, cause: d.err}
+	last := Position{
+		Partition: d.integer(d.field(reply, "partition_id")),
+		Sequence:  d.integer(d.field(reply, "last_partition_sequence")),
 	}
-	return map[string]int64{read.stream: version}, nil
+	if d.err != nil {
+		return committed{}, &RetryTimeoutError{OutcomeUnknown: true, cause: d.err}
+	}
+	return committed{versions: map[string]int64{read.stream: version}, last: last}, nil
 }

@@ -40,11 +40,14 @@ type socket struct {
 	ready  atomic.Bool // whether the handshake is complete, before which no request is sent
 	multi  multiGuard
 	origin weak.Pointer[redis.Client] // the client of New, whose hooks see the requests
+
+	gate   *handshakeGate
+	inGate atomic.Bool
 }
 
 // newSocket returns a socket that connects on first use, and whose commands block for at most the given time.
-func newSocket(settings *redis.Options, block time.Duration) *socket {
-	s := &socket{}
+func newSocket(settings *redis.Options, block time.Duration, gate *handshakeGate) *socket {
+	s := &socket{gate: gate}
 	options := socketOptions(settings)
 	options.ReadTimeout += block
 
@@ -64,6 +67,7 @@ func newSocket(settings *redis.Options, block time.Duration) *socket {
 		}
 		s.multi = multiGuard{}
 		s.ready.Store(true)
+		s.leaveGate(nil)
 		return nil
 	}
 	s.client = redis.NewClient(options)
@@ -116,6 +120,14 @@ func (s *socket) roundTrip(ctx context.Context, commands []command) ([]any, erro
 	if err := ctx.Err(); err != nil {
 		return nil, &connectionError{cause: err}
 	}
+	if !s.ready.Load() {
+		if err := s.gate.enter(ctx); err != nil {
+			s.close()
+			return nil, &connectionError{cause: err}
+		}
+		s.inGate.Store(true)
+		defer s.leaveGate(nil)
+	}
 	stop := context.AfterFunc(ctx, s.close)
 	replies, err := pipeline(ctx, hookedPipeline(s.origin.Value(), s.client), commands)
 	if !stop() {
@@ -125,10 +137,18 @@ func (s *socket) roundTrip(ctx context.Context, commands []command) ([]any, erro
 		lost.sent = s.ready.Load()
 		if s.isClosed() {
 			lost.cause = errors.New("no reply from " + s.client.Options().Addr)
+		} else if ctx.Err() == nil {
+			s.leaveGate(lost.cause)
 		}
 		s.close()
 	}
 	return replies, err
+}
+
+func (s *socket) leaveGate(failure error) {
+	if s.inGate.Swap(false) {
+		s.gate.leave(failure)
+	}
 }
 
 func (s *socket) guard() *multiGuard { return &s.multi }

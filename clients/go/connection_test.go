@@ -10,16 +10,19 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"runtime"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 )
 
-const appendedRESP = "%1\r\n+stream_version\r\n:0"
+const appendedRESP = "%3\r\n+stream_version\r\n:0\r\n+partition_id\r\n:0\r\n+partition_sequence\r\n:0"
 
 // A fakeServer answers each command name with a fixed reply. The empty reply is silence.
 type fakeServer struct {
@@ -82,7 +85,7 @@ func (s *fakeServer) serve(conn net.Conn) {
 		switch reply, known := s.replies[name]; {
 		case words[len(words)-1] == "CONSISTENT":
 			fmt.Fprint(conn, "-", unknownOption, "\r\n")
-		case !known:
+		case !known || words[len(words)-1] == "LEAVE":
 			fmt.Fprint(conn, "+OK\r\n")
 		case reply == "":
 			s.silenced <- struct{}{}
@@ -303,4 +306,33 @@ func TestOtherClientsCarryTheRequests(t *testing.T) {
 	client.Close()
 	_, err := store.Read(t.Context(), "a")
 	errorIs(t, err, redis.ErrClosed)
+}
+
+func TestBurstOpensFewConnectionsAtATime(t *testing.T) {
+	server := startServer(t, nil, map[string]string{"HELLO": ""})
+	store := must(Connect("redis://" + server.address + "?read_timeout=1h&dial_timeout=1h&pool_size=50"))
+	var calls sync.WaitGroup
+	for range 40 {
+		calls.Go(func() { store.Append(t.Context(), "a", Any, added) })
+	}
+	for range maxHandshakes {
+		<-server.silenced
+	}
+	_, err := store.Append(within(t, 50*time.Millisecond), "a", Any, added)
+	equal(t, errorAs[*RetryTimeoutError](t, err).OutcomeUnknown, false)
+	equal(t, server.connections.Load(), maxHandshakes)
+	store.Close()
+	calls.Wait()
+}
+
+func TestWaitingCallsShareAFailedHandshake(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		gate := newHandshakeGate()
+		for range maxHandshakes {
+			errorIs(t, gate.enter(t.Context()), nil)
+		}
+		time.AfterFunc(time.Second, func() { gate.leave(os.ErrDeadlineExceeded) })
+		errorIs(t, gate.enter(t.Context()), os.ErrDeadlineExceeded)
+		errorIs(t, gate.enter(t.Context()), nil)
+	})
 }

@@ -3,9 +3,13 @@ package sierradb
 import (
 	"context"
 	"errors"
+	"fmt"
 )
 
-var errContended = errors.New("the streams of the decision keep changing")
+var (
+	errContended   = errors.New("the streams of the decision keep changing")
+	errReadRunning = fmt.Errorf("the decision has returned during one of its reads: %w", ErrTxDone)
+)
 
 // ExecuteOptions holds the optional settings of [Execute].
 type ExecuteOptions struct {
@@ -25,11 +29,21 @@ type ExecuteOptions struct {
 type Outcome[T any] struct {
 	Result   T
 	Versions map[string]int64 // the last version that the decision has appended to each stream
-	Repeated bool             // whether Result and Versions are those of an earlier request with the same key
+	Repeated bool             // whether the outcome is that of an earlier request with the same key
+	Position
+}
+
+// Position locates the last event of a decision, for [Store.WaitFor]. With a key, that event is the receipt. Both fields
+// are [Empty] if the decision has appended nothing.
+type Position struct {
+	Partition int64
+	Sequence  int64
 }
 
 // Decide runs a decision, stores its events exactly once, and returns its result. The decision runs again if a stream
 // that it has read changes first, so it must have no other effects. If the decision fails, nothing is stored.
+//
+// After a conflict, the store's decisions on that stream take turns.
 func Decide[T any](ctx context.Context, store *Store, decision func(*Tx) (T, error)) (T, error) {
 	outcome, err := Execute(ctx, store, ExecuteOptions{}, decision)
 	return outcome.Result, err
@@ -46,12 +60,15 @@ func Execute[T any](
 	if options.Key == "" && len(options.Fingerprint) > 0 {
 		return Outcome[T]{}, invalidArgument("a Fingerprint needs a Key")
 	}
+	retries := contender{queues: store.cluster.turns}
+	defer retries.leave()
 	var previous map[selection]*history
 	for attempt := 0; ; attempt++ {
 		tx := &Tx{
 			ctx:       ctx,
 			store:     store,
 			metadata:  options.Metadata,
+			isRetry:   attempt > 0,
 			histories: map[selection]*history{},
 			previous:  previous,
 			versions:  map[string]int64{},
@@ -60,10 +77,11 @@ func Execute[T any](
 		if refused, ok := err.(refusal); ok {
 			return Outcome[T]{}, refused.error
 		}
-		if !isConflict(err) {
+		conflict, ok := errors.AsType[*WrongVersionError](err)
+		if !ok {
 			return outcome, err
 		}
-		if err := backOff(ctx, attempt, errContended); err != nil {
+		if err := retries.awaitRetry(ctx, conflict.Stream); err != nil {
 			return Outcome[T]{}, &RetryTimeoutError{cause: err}
 		}
 		previous = tx.histories
@@ -82,6 +100,9 @@ func runAttempt[T any](tx *Tx, options ExecuteOptions, decision func(*Tx) (T, er
 
 	result, err := decision(tx)
 	tx.done.Store(true)
+	if tx.reading.Load() > 0 {
+		return Outcome[T]{}, refusal{errors.Join(err, errReadRunning)}
+	}
 	if err != nil {
 		if err := tx.verify(); err != nil {
 			return Outcome[T]{}, err
@@ -92,9 +113,9 @@ func runAttempt[T any](tx *Tx, options ExecuteOptions, decision func(*Tx) (T, er
 	if options.Key != "" {
 		return commitWithReceipt(tx, options, result)
 	}
-	versions, err := tx.commit()
+	stored, err := tx.commit()
 	if err != nil {
 		return Outcome[T]{}, err
 	}
-	return Outcome[T]{Result: result, Versions: versions}, nil
+	return Outcome[T]{Result: result, Versions: stored.versions, Position: stored.last}, nil
 }

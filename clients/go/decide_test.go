@@ -8,6 +8,7 @@ import (
 	"math"
 	"math/big"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -79,4 +80,34 @@ func TestResultMustSurviveItsReceipt(t *testing.T) {
 		_, err := encodeResult(result)
 		errorIs(t, err, nil)
 	}
+}
+
+func TestUnusableDeadlineFailsTheDecision(t *testing.T) {
+	for _, step := range []func(*Tx){
+		func(tx *Tx) { tx.SetDeadline("a", 1800, added) },
+		func(tx *Tx) { tx.SetDeadlineAt("a", time.Time{}, added) },
+	} {
+		_, err := Decide(t.Context(), scriptedStore(), func(tx *Tx) (int, error) {
+			step(tx)
+			return 0, nil
+		})
+		contains(t, errorAs[*Error](t, err).Message, "SetDeadline")
+	}
+}
+
+func TestUnansweredReadFailsTheDecision(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, err := Decide(within(t, time.Second), scriptedStore(frozen), func(tx *Tx) (int, error) {
+			events, _ := tx.Read("a")
+			return len(events), nil
+		})
+		errorIs(t, err, context.DeadlineExceeded)
+
+		_, err = Decide(t.Context(), scriptedStore(frozen), func(tx *Tx) (int, error) {
+			go tx.Read("a")
+			synctest.Wait()
+			return 0, nil
+		})
+		errorIs(t, err, ErrTxDone)
+	})
 }

@@ -4,7 +4,8 @@
 //
 //   - [Decide] reads streams and appends events in one transaction. [Execute] also recognizes repeated requests.
 //   - [Store.Append], [Store.Read] and [Store.Erase] work on one stream.
-//   - [Store.Follow] yields the events of all streams, for a read model.
+//   - [Store.Project] builds a SQL read model, and [Store.WaitFor] waits until the read model shows a decision.
+//   - [Store.Follow] yields the events of all streams.
 //   - [Store.Work] handles events as a member of a consumer group.
 //
 // # Retries

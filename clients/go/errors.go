@@ -19,8 +19,14 @@ var (
 	// ErrDiverged means that the store no longer has the events that a token has passed. Rebuild from an empty token.
 	ErrDiverged = errors.New("the store has diverged")
 
+	// ErrExpired means that events that a read model may need were trimmed or lost before the read model reached them.
+	ErrExpired = errors.New("events have expired")
+
 	// ErrKeyReused means that a request with the same key and another fingerprint has already completed.
 	ErrKeyReused = errors.New("the key belongs to another request: use a new key for each request")
+
+	// ErrReadModelTimeout means that [Store.WaitFor] has run out of time. The decision remains stored.
+	ErrReadModelTimeout = errors.New("the decision is stored, but not yet shown")
 
 	// ErrReceiptErased means that a request with the same key has completed, but that its result has been erased.
 	ErrReceiptErased = errors.New("the request has already completed, but its result has been erased")
@@ -68,6 +74,18 @@ func (e *RetryTimeoutError) Error() string {
 		return fmt.Sprint("the outcome is unknown: ", e.cause)
 	}
 	return fmt.Sprint("nothing was stored: ", e.cause)
+}
+
+// ProjectionError means that [Store.Project] could not apply a page. It wraps the error of the handler or the database.
+type ProjectionError struct {
+	Event Event // the event whose handler has failed, or the page's last handled event if the commit has failed
+	cause error
+}
+
+func (e *ProjectionError) Unwrap() error { return e.cause }
+
+func (e *ProjectionError) Error() string {
+	return fmt.Sprintf("applying the page up to %s, version %d of %s: %v", e.Event.Name, e.Event.Version, e.Event.Stream, e.cause)
 }
 
 // A connectionError means that a request got no reply.
@@ -144,6 +162,11 @@ func classifyReply(reply *Error) failureKind {
 }
 
 func isRetryable(err error) bool { return err != nil && classify(err) != permanent }
+
+func hasCode(err error, code string) bool {
+	reply, ok := errors.AsType[*Error](err)
+	return ok && reply.Code == code
+}
 
 func isConflict(err error) bool {
 	_, ok := errors.AsType[*WrongVersionError](err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"iter"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -18,8 +19,23 @@ type Filter struct {
 	Version  int  // raise the version when you change the filter of a token or group
 }
 
+func (f Filter) prefixesOrAll() []string {
+	if len(f.Prefixes) == 0 {
+		return []string{""}
+	}
+	return f.Prefixes
+}
+
+func (f Filter) selectsStream(stream string) bool {
+	return slices.ContainsFunc(f.prefixesOrAll(), func(prefix string) bool { return strings.HasPrefix(stream, prefix) })
+}
+
+func (f Filter) selectsName(name string) bool {
+	return len(f.Names) == 0 || slices.Contains(f.Names, name)
+}
+
 // pollArguments returns the arguments that every poll with this filter has.
-func (f Filter) pollArguments() command {
+func (f Filter) pollArguments(block time.Duration) command {
 	var words command
 	for _, prefix := range f.Prefixes {
 		words = append(words, "STREAMPREFIX", prefix)
@@ -36,7 +52,7 @@ func (f Filter) pollArguments() command {
 	if f.Version != 0 {
 		words = append(words, "FILTERVERSION", f.Version)
 	}
-	words = append(words, "BLOCK", pollBlock.Milliseconds())
+	words = append(words, "BLOCK", block.Milliseconds())
 	return append(words, recordFields...)
 }
 
@@ -54,6 +70,9 @@ type FollowOptions struct {
 
 	// Name lists the consumer and its lag in the server's metrics and console.
 	Name string
+
+	// Start applies only if the token is empty.
+	Start Start
 }
 
 // Follow yields the pages after a token, until an error or the end of the context. The first token is "". An idle store
@@ -64,17 +83,12 @@ func (s *Store) Follow(ctx context.Context, token string, filter Filter) iter.Se
 
 // FollowWith is like [Store.Follow], with options.
 func (s *Store) FollowWith(ctx context.Context, token string, options FollowOptions) iter.Seq2[*Page, error] {
-	arguments := options.Filter.pollArguments()
-	if options.Name != "" {
-		arguments = append(arguments, "NAME", options.Name)
-	}
 	return func(yield func(*Page, error) bool) {
-		polls := session{store: s}
-		defer polls.close()
+		pages := newFeed(s, options)
+		defer pages.close()
 
 		for position := token; ; {
-			words := slices.Concat(command{"EFEED", "AFTER", position}, arguments)
-			page, err := pollPage(ctx, func() ([]any, error) { return polls.send(ctx, words) })
+			page, err := pages.pageAfter(ctx, position)
 			if err != nil {
 				if !isRetryTimeout(err) {
 					yield(nil, err)
@@ -87,6 +101,25 @@ func (s *Store) FollowWith(ctx context.Context, token string, options FollowOpti
 			}
 		}
 	}
+}
+
+// A feed polls for pages without a group.
+type feed struct {
+	session
+	arguments command
+}
+
+func newFeed(store *Store, options FollowOptions) *feed {
+	arguments := slices.Concat(options.Start.arguments, options.Filter.pollArguments(pollBlock))
+	if options.Name != "" {
+		arguments = append(arguments, "NAME", options.Name)
+	}
+	return &feed{session: session{store: store}, arguments: arguments}
+}
+
+func (f *feed) pageAfter(ctx context.Context, token string) (*Page, error) {
+	words := slices.Concat(command{"EFEED", "AFTER", token}, f.arguments)
+	return pollPage(ctx, func() ([]any, error) { return f.send(ctx, words) })
 }
 
 // pollPage repeats a poll until it returns a page or ctx ends.

@@ -128,7 +128,9 @@ func textOf(commands []command) string {
 	return text.String()
 }
 
-func appendReply() []any { return []any{[]any{"stream_version", int64(0)}} }
+func appendReply() []any {
+	return []any{[]any{"stream_version", int64(0), "partition_id", int64(0), "partition_sequence", int64(0)}}
+}
 
 func row(stream string, version int64) any {
 	return []any{"id", stream, "Added", version, int64(0), version, "1", "", int64(0)}

@@ -22,6 +22,17 @@ type receipt struct {
 	Versions    map[string]int64 `json:"versions"`
 }
 
+// isReceipt checks the payload's shape, because an application may have its own events with a receipt's name.
+func isReceipt(event Event) bool {
+	if event.Name != receiptEventName {
+		return false
+	}
+	var fields map[string]json.RawMessage
+	var stored receipt
+	return event.Decode(&fields) == nil && event.Decode(&stored) == nil && stored.Versions != nil &&
+		slices.Equal(slices.Sorted(maps.Keys(fields)), []string{"fingerprint", "result", "versions"})
+}
+
 // A fingerprint is a hexadecimal SHA-256 hash. The empty fingerprint is stored as null.
 type fingerprint string
 
@@ -66,7 +77,8 @@ func readReceipt[T any](tx *Tx, options ExecuteOptions) (Outcome[T], error) {
 	if err != nil {
 		return Outcome[T]{}, fmt.Errorf("the request %s has already completed: %w", options.Key, err)
 	}
-	return Outcome[T]{Result: result, Versions: stored.Versions, Repeated: true}, nil
+	position := Position{Partition: events[0].Partition, Sequence: events[0].Sequence}
+	return Outcome[T]{Result: result, Versions: stored.Versions, Repeated: true, Position: position}, nil
 }
 
 func errKeyHasEvents(key string) error {
@@ -92,10 +104,11 @@ func commitWithReceipt[T any](tx *Tx, options ExecuteOptions, result T) (Outcome
 	}
 	data := receipt{Fingerprint: fingerprintOf(options.Fingerprint), Result: encoded, Versions: versions}
 	tx.add(options.Key, NewEvent{Name: receiptEventName, Data: data}, "")
-	if _, err := tx.commit(); err != nil {
+	stored, err := tx.commit()
+	if err != nil {
 		return Outcome[T]{}, err
 	}
-	return Outcome[T]{Result: decoded, Versions: versions}, nil
+	return Outcome[T]{Result: decoded, Versions: versions, Position: stored.last}, nil
 }
 
 // planVersions returns the versions that the commit will write. To know them in advance, it makes the decision depend

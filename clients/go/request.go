@@ -105,21 +105,29 @@ func (s *Store) sendPooled(ctx context.Context, commands []command) ([]any, erro
 	return replies, err
 }
 
-// send makes one attempt on the given connection, and tells the cluster how the node has behaved.
+// send makes one attempt on the given connection, which ends with the store.
 func (s *Store) send(ctx context.Context, n *node, conn connection, commands []command) ([]any, error) {
-	if s.origin != nil && !s.isClosed() && isClientClosed(ctx, s.origin) {
-		_ = s.Close() // never fails
-	}
+	s.closeWithClient(ctx)
 	if s.isClosed() {
 		return nil, ErrClosed
 	}
+	stop := context.AfterFunc(s.lifetime, conn.close)
+	defer stop()
+	return s.attempt(ctx, n, conn, commands)
+}
+
+// sendEvenIfClosed is like send, for a connection that outlives the store.
+func (s *Store) sendEvenIfClosed(ctx context.Context, n *node, conn connection, commands []command) ([]any, error) {
+	s.closeWithClient(ctx)
+	return s.attempt(ctx, n, conn, commands)
+}
+
+// attempt sends commands once, and tells the cluster how the node has behaved.
+func (s *Store) attempt(ctx context.Context, n *node, conn connection, commands []command) ([]any, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, &connectionError{cause: err}
 	}
 	start := time.Now()
-	stop := context.AfterFunc(s.lifetime, conn.close)
-	defer stop()
-
 	replies, err := exchange(ctx, conn, commands)
 	_, lost := err.(*connectionError)
 	switch {
@@ -151,6 +159,8 @@ type session struct {
 	store *Store
 	node  *node
 	conn  connection
+
+	outlivesStore bool // lets a member leave its group after the store has been closed
 }
 
 // send makes one attempt.
@@ -162,7 +172,11 @@ func (s *session) send(ctx context.Context, words command) ([]any, error) {
 		s.node = s.store.cluster.currentNode()
 		s.conn = s.node.open(pollBlock)
 	}
-	replies, err := s.store.send(ctx, s.node, s.conn, []command{words})
+	send := s.store.send
+	if s.outlivesStore {
+		send = s.store.sendEvenIfClosed
+	}
+	replies, err := send(ctx, s.node, s.conn, []command{words})
 	if isRetryable(err) || s.conn.isClosed() {
 		s.close()
 	}

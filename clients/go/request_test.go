@@ -177,3 +177,12 @@ func TestReadLeavesALaggingNode(t *testing.T) {
 		equal(t, len(must(store.Read(within(t, 3*time.Second), "a"))), 1)
 	})
 }
+
+func TestCancelledCallKeepsANodeThatAnswersOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := scriptedStore(healthy, healthy).cluster
+		c.replied(c.nodes[0], nil)
+		c.abandoned(c.nodes[0], 2*abandonedSilence)
+		equal(t, c.current, 0)
+	})
+}

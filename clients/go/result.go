@@ -49,8 +49,7 @@ func checkExported(value reflect.Value) error {
 			if content.IsZero() || field.Tag.Get("json") == "-" {
 				continue
 			}
-			promotesFields := field.Anonymous && reflect.Indirect(content).Kind() == reflect.Struct
-			if !field.IsExported() && !promotesFields {
+			if !field.IsExported() && !embedsStruct(field, content) {
 				return fmt.Errorf("JSON omits the field %s of %s: export the field", field.Name, value.Type())
 			}
 			if err := checkExported(content); err != nil {

@@ -193,7 +193,7 @@ func TestServerRepeatsAResultWithoutEvents(t *testing.T) {
 	}
 	first, second := execute(int64(1<<53+1)), execute("other")
 	equal(t, fmt.Sprint(first.Result), "9007199254740993")
-	equal(t, second, Outcome[any]{first.Result, first.Versions, true})
+	equal(t, second, Outcome[any]{first.Result, first.Versions, true, first.Position})
 }
 
 func TestServerDefaultMetadata(t *testing.T) {
@@ -275,4 +275,56 @@ func TestServerDecisionOnAStreamNamedLikeAnOption(t *testing.T) {
 		return countAndAppend("metadata")(tx)
 	}))
 	equal(t, outcome.Versions["metadata"], int64(outcome.Result+1))
+}
+
+func TestServerOutcomeHasThePositionOfItsLastEvent(t *testing.T) {
+	f := newFixture(t)
+	endOf := func(stream string) Position {
+		last := must(f.ReadLast(f.ctx, stream, 1))[0]
+		return Position{last.Partition, last.Sequence}
+	}
+	positionOf := func(key string, step func(*Tx)) Position {
+		return must(Execute(f.ctx, f.Store, ExecuteOptions{Key: key}, func(tx *Tx) ([]Event, error) {
+			step(tx)
+			return tx.Read(f.stream)
+		})).Position
+	}
+	withDeadline := func(tx *Tx) {
+		tx.SetDeadline(f.other, time.Hour, added)
+		tx.Append(f.stream, added)
+	}
+	equal(t, positionOf("", func(*Tx) {}), Position{Empty, Empty})
+	equal(t, positionOf("", withDeadline), endOf(f.stream))
+	equal(t, positionOf("", func(tx *Tx) { tx.Append(f.stream, added, added) }), endOf(f.stream))
+	for range 2 {
+		equal(t, positionOf(f.key, withDeadline), endOf(f.key))
+	}
+}
+
+func TestServerAbsoluteAndCancelledDeadlines(t *testing.T) {
+	f := newFixture(t)
+	pendingAfter := func(step func(*Tx)) string {
+		must(Decide(f.ctx, f.Store, func(tx *Tx) ([]Event, error) {
+			step(tx)
+			return tx.Read(f.stream)
+		}))
+		return fmt.Sprint(must(f.query(f.ctx, command{"ELATERS", "PREFIX", f.stream})))
+	}
+	due := time.Now().Add(time.Hour).UnixMilli()
+	early := time.UnixMilli(due).Add(-time.Microsecond)
+	contains(t, pendingAfter(func(tx *Tx) { tx.SetDeadlineAt(f.stream, early, added) }), fmt.Sprint(due))
+	equal(t, strings.Contains(pendingAfter(func(tx *Tx) { tx.CancelDeadline(f.stream) }), fmt.Sprint(due)), false)
+}
+
+func TestServerFollowStartsAtTheLatestEvent(t *testing.T) {
+	f := newFixture(t)
+	f.fill(1)
+	options := FollowOptions{Start: FromLatest(), Filter: Filter{Prefixes: []string{f.stream}}}
+	for page, err := range f.FollowWith(f.ctx, "", options) {
+		if events := must(page, err).Events; len(events) > 0 {
+			equal(t, events[0].Version, 1)
+			break
+		}
+		f.fill(1)
+	}
 }

@@ -37,7 +37,7 @@ func (n *decisionNode) answer(_ context.Context, request string) ([]any, error) 
 	case "ESVER":
 		return []any{int64(0), page, page}, nil
 	case "EMAPPEND":
-		return []any{[]any{"events", appendReply()}}, nil
+		return []any{[]any{"events", appendReply(), "partition_id", int64(0), "last_partition_sequence", int64(0)}}, nil
 	default:
 		queued := strings.Count(request, "\n") - 2
 		return []any{slices.Repeat(appendReply(), queued)}, nil

@@ -19,6 +19,7 @@ type Store struct {
 	origin   *redis.Client   // the client whose settings New has copied, or nil
 	lifetime context.Context // ends with Close
 	end      context.CancelFunc
+	workers  *workerRegistry
 }
 
 // Connect returns a store for one or more nodes of a cluster. The store connects on first use, and moves to the next
@@ -58,15 +59,28 @@ func ConnectWith(options ...*redis.Options) (*Store, error) {
 
 func newStore(c *cluster) *Store {
 	lifetime, end := context.WithCancel(context.Background())
-	return &Store{cluster: c, lifetime: lifetime, end: end}
+	return &Store{cluster: c, lifetime: lifetime, end: end, workers: newWorkerRegistry(lifetime)}
 }
 
-// Close closes the store's connections. Running and later calls fail with [ErrClosed]. Stop the workers first, so that
-// they can acknowledge their events. Close never closes the client given to [New], and always returns nil.
+// Close stops the store's workers, waits for them, and then closes the connections. Handlers can use the store during
+// their grace period. Afterward, running and later calls fail with [ErrClosed]. Close never closes the client given to
+// [New], and always returns nil.
 func (s *Store) Close() error {
+	s.workers.stopAndWait()
+	s.disconnect()
+	return nil
+}
+
+func (s *Store) disconnect() {
 	s.end()
 	s.cluster.closeIdle(s.cluster.nodes...)
-	return nil
+}
+
+// closeWithClient closes the store if the client of New has been closed.
+func (s *Store) closeWithClient(ctx context.Context) {
+	if s.origin != nil && !s.isClosed() && isClientClosed(ctx, s.origin) {
+		s.disconnect()
+	}
 }
 
 func (s *Store) isClosed() bool { return s.lifetime.Err() != nil }
@@ -87,21 +101,21 @@ func (s *Store) Append(ctx context.Context, stream string, expected int64, event
 	if expected != Any {
 		expectVersions(writes, map[string]int64{stream: expected})
 	}
-	versions, err := s.commit(ctx, nil, writes)
+	stored, err := s.commit(ctx, nil, writes)
 	if isConflict(err) && expected == Empty && len(writes) > 1 {
-		versions, err = s.appendToDeleted(ctx, stream, writes)
+		stored, err = s.appendToDeleted(ctx, stream, writes)
 	}
 	if err != nil {
 		return 0, err
 	}
-	return versions[stream], nil
+	return stored.versions[stream], nil
 }
 
 // appendToDeleted appends to a stream that must be empty, but that continues the versions of its deleted events.
-func (s *Store) appendToDeleted(ctx context.Context, stream string, writes []write) (map[string]int64, error) {
+func (s *Store) appendToDeleted(ctx context.Context, stream string, writes []write) (committed, error) {
 	versions, err := s.currentVersions(ctx, []string{stream})
 	if err != nil {
-		return nil, err
+		return committed{}, err
 	}
 	expectVersions(writes, versions)
 	writes[0].expected = Empty

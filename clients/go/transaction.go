@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
 	"sync/atomic"
-	"time"
 )
 
 // Tx is one attempt of a decision, for one goroutine. All its streams need a common tag, such as {show-1}.
@@ -20,13 +18,15 @@ type Tx struct {
 	store    *Store
 	metadata any // the default of each event
 	done     atomic.Bool
+	reading  atomic.Int32 // the number of running reads
+	isRetry  bool
 
 	histories map[selection]*history // of this attempt
 	previous  map[selection]*history // of the attempt before
 	versions  map[string]int64       // of each stream at its first read
 	reads     []observation
 	writes    []write
-	encodeErr error
+	failure   error
 }
 
 // An observation is the state of a stream on which a decision depends.
@@ -108,6 +108,8 @@ func (tx *Tx) readRemaining(wanted selection) ([]Event, error) {
 
 // load updates the selections in tx.histories, and makes the decision depend on their streams.
 func (tx *Tx) load(selections ...selection) error {
+	tx.reading.Add(1)
+	defer tx.reading.Add(-1)
 	if tx.done.Load() {
 		return ErrTxDone
 	}
@@ -123,6 +125,9 @@ func (tx *Tx) load(selections ...selection) error {
 		}
 	}
 	if err := tx.store.update(tx.ctx, distinct...); err != nil {
+		if isRetryTimeout(err) || errors.Is(err, ErrClosed) {
+			tx.fail(err) // a decision that ignores the error would take the stream for empty
+		}
 		return err
 	}
 	for _, h := range distinct {
@@ -142,15 +147,8 @@ func (tx *Tx) Append(stream string, events ...NewEvent) {
 	}
 }
 
-// SetDeadline makes the server append an event later, unless the stream gets another event first.
-func (tx *Tx) SetDeadline(stream string, after time.Duration, event NewEvent) {
-	tx.requireRunning()
-	millis := max(0, after.Milliseconds())
-	if after%time.Millisecond > 0 { // a deadline is never early
-		millis++
-	}
-	tx.add(stream, event, fmt.Sprintf("+%dms", millis))
-}
+// fail keeps the attempt from committing.
+func (tx *Tx) fail(err error) { tx.failure = errors.Join(tx.failure, err) }
 
 func (tx *Tx) requireRunning() {
 	if tx.done.Load() {
@@ -164,28 +162,31 @@ func (tx *Tx) add(stream string, event NewEvent, due string) {
 	}
 	w, err := newWrite(stream, event)
 	if err != nil {
-		tx.encodeErr = errors.Join(tx.encodeErr, err)
+		tx.fail(err)
 		return
 	}
 	w.due = due
 	tx.writes = append(tx.writes, w)
 }
 
-// commit stores the writes unless a stream that was read has changed, and returns the written versions.
-func (tx *Tx) commit() (map[string]int64, error) {
-	if tx.encodeErr != nil {
-		return nil, tx.encodeErr
+// commit stores the writes unless a stream that was read has changed.
+func (tx *Tx) commit() (committed, error) {
+	if tx.failure != nil {
+		return committed{}, tx.failure
 	}
 	if len(tx.writes) == 0 {
-		return map[string]int64{}, tx.verify()
+		return nothingCommitted(), tx.verify()
+	}
+	if err := tx.yieldToRetries(); err != nil {
+		return committed{}, err
 	}
 	before := tx.versionsBeforeCallerIDs()
 	expectVersions(tx.writes, tx.versions)
 	written, err := tx.storeWrites()
 	if err != nil {
-		return nil, err
+		return committed{}, err
 	}
-	for stream, version := range written {
+	for stream, version := range written.versions {
 		if previous, known := before[stream]; known && version <= previous {
 			slog.WarnContext(tx.ctx, "sierradb: the decision repeats stored event ids, so it has stored nothing, and "+
 				"its result may differ from the first result; use Execute with a key", "stream", stream)
@@ -193,6 +194,19 @@ func (tx *Tx) commit() (map[string]int64, error) {
 		}
 	}
 	return written, nil
+}
+
+// yieldToRetries reports a conflict if a first attempt would overtake the decisions that wait for their turn.
+func (tx *Tx) yieldToRetries() error {
+	if tx.isRetry {
+		return nil
+	}
+	for stream, version := range tx.versions {
+		if tx.store.cluster.turns.isContended(stream) && tx.appendsTo(stream) {
+			return &WrongVersionError{Stream: stream, Current: version}
+		}
+	}
+	return nil
 }
 
 // versionsBeforeCallerIDs returns the version of a stream that gets an event id of the caller, which may be a repetition.

@@ -47,6 +47,9 @@ func (g *fakeGroup) work(t *testing.T, options WorkOptions, handler func(context
 			if strings.Contains(request, "EXTEND") {
 				return g.extend(), nil
 			}
+			if strings.Contains(request, "INFO") {
+				return infoReply(0, 1, 5), nil
+			}
 			_, settlement, acknowledges := strings.Cut(request, "ACK T")
 			if !acknowledges {
 				g.firstPoll = request
@@ -110,6 +113,7 @@ func TestStoppingReleasesTheRest(t *testing.T) {
 		return ctx.Err()
 	})
 	equal(t, group.rejections, "REJECT 0 0  RELEASE REJECT 0 1  RELEASE")
+	equal(t, group.settledAfter, time.Minute+defaultGrace)
 }
 
 func TestSlowPageIsSettledEarly(t *testing.T) {
@@ -140,7 +144,7 @@ func TestTimeoutRejectsOnceTheHandlerReturns(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		return Delay(time.Second, ctx.Err())
 	})
-	equal(t, group.extensions, 2)
+	equal(t, group.extensions, 12)
 	equal(t, group.settledAfter, 12500*time.Millisecond)
 	equal(t, group.rejections, "REJECT 0 0 the handler exceeded its timeout of 2.5s")
 }
@@ -175,7 +179,7 @@ func TestOptionsOfANewGroup(t *testing.T) {
 }
 
 func TestInvalidWorkOptions(t *testing.T) {
-	for _, options := range []WorkOptions{{MaxDeliveries: 1}, {Concurrency: -1}, {Timeout: -1}} {
+	for _, options := range []WorkOptions{{MaxDeliveries: 1}, {Concurrency: -1}, {Timeout: -1}, {Timeout: 60}, {Grace: -1}} {
 		err := scriptedStore().WorkWith(t.Context(), "g", options, succeed)
 		equal(t, errorAs[*Error](t, err).Code, "INVALIDARG")
 	}
@@ -201,4 +205,30 @@ func TestStoppingWorkerLeavesAFrozenNode(t *testing.T) {
 		}), nil)
 		contains(t, lastPoll, "ACK T")
 	})
+}
+
+func TestDelayWithoutAUnitRejectsOnlyItsEvent(t *testing.T) {
+	group := fakeGroup{streams: "a"}
+	group.work(t, WorkOptions{}, func(context.Context, Event) error { return Delay(30, errors.New("busy")) })
+	equal(t, group.rejections, "REJECT 0 0 INVALIDARG Delay got 30ns: for seconds, pass 30*time.Second (the reason was: busy)")
+}
+
+func TestRefusedHoldWaitsForThePage(t *testing.T) {
+	refusal := "INVALIDARG expected MAXDELIVERIES or COUNT, but got 'HOLD'"
+	group := fakeGroup{streams: "aa", refusals: map[string]string{"HOLD": refusal}}
+	group.work(t, WorkOptions{Concurrency: 2, MaxDeliveries: 5}, taking(2*time.Second))
+	equal(t, group.rejections, "MAXDELIVERIES 5") // no rejection, and the limit is not taken for refused
+	equal(t, group.settledAfter, 4*time.Second)
+}
+
+func TestStoppingWorkerAcknowledgesAroundAHangingHandler(t *testing.T) {
+	group := fakeGroup{streams: "ab"}
+	group.work(t, WorkOptions{}, func(_ context.Context, event Event) error {
+		if event.Stream == "b" {
+			time.Sleep(5 * time.Minute)
+		}
+		return nil
+	})
+	equal(t, group.rejections, "REJECT 0 1  RELEASE HOLD 0 b")
+	equal(t, group.settledAfter, time.Minute+defaultGrace+reactionTime)
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -17,7 +16,7 @@ type write struct {
 	payload, metadata string
 	expected          int64
 	callerChoseID     bool
-	due               string // for a deadline, the time from now
+	due               string // for a deadline, the first argument of ELATER
 }
 
 func newWrite(stream string, event NewEvent) (write, error) {
@@ -35,18 +34,6 @@ func newWrite(stream string, event NewEvent) (write, error) {
 		w.id = newUUID()
 	}
 	return w, nil
-}
-
-func encode(value any) (string, error) {
-	switch value := value.(type) {
-	case nil:
-		return "", nil
-	case []byte:
-		return string(value), nil
-	default:
-		encoded, err := json.Marshal(value)
-		return string(encoded), err
-	}
 }
 
 // newUUID returns a UUIDv7. The server skips its older indexes when it checks that such an id is new.
@@ -70,7 +57,11 @@ func (w write) command() command {
 }
 
 func (w write) appendArguments(words command) command {
-	words = append(words, w.stream, w.name, "PAYLOAD", w.payload, "EVENT_ID", w.id)
+	words = append(words, w.stream)
+	if w.due != never {
+		words = append(words, w.name, "PAYLOAD", w.payload)
+	}
+	words = append(words, "EVENT_ID", w.id)
 	if w.metadata != "" {
 		words = append(words, "METADATA", w.metadata)
 	}
@@ -100,15 +91,25 @@ func expectVersions(writes []write, before map[string]int64) {
 	}
 }
 
-// commit stores writes atomically if the checks hold, and returns the last version that each stream has received.
-func (s *Store) commit(ctx context.Context, checks []command, writes []write) (map[string]int64, error) {
+// committed describes the events that a transaction has appended.
+type committed struct {
+	versions map[string]int64 // the last version that each stream has received
+	last     Position
+}
+
+func nothingCommitted() committed {
+	return committed{versions: map[string]int64{}, last: Position{Partition: Empty, Sequence: Empty}}
+}
+
+// commit stores writes atomically if the checks hold.
+func (s *Store) commit(ctx context.Context, checks []command, writes []write) (committed, error) {
 	return s.resumeCommit(ctx, false, checks, writes)
 }
 
 // resumeCommit is like commit, for writes that another command may have stored already.
 func (s *Store) resumeCommit(
 	ctx context.Context, mayBeStored bool, checks []command, writes []write,
-) (map[string]int64, error) {
+) (committed, error) {
 	commands := slices.Clone(checks)
 	for _, w := range writes {
 		commands = append(commands, w.command())
@@ -120,7 +121,7 @@ func (s *Store) resumeCommit(
 
 	reply, err := s.resumeWrite(ctx, mayBeStored, commands)
 	if err != nil {
-		return nil, err
+		return committed{}, err
 	}
 
 	var d decoder
@@ -128,14 +129,16 @@ func (s *Store) resumeCommit(
 	if needsTransaction {
 		replies = d.tuple(reply, len(checks)+len(writes))[len(checks):]
 	}
-	versions := map[string]int64{}
+	stored := nothingCommitted()
 	for i, w := range writes {
 		if w.isAppend() {
-			versions[w.stream] = d.integer(d.field(replies[i], "stream_version"))
+			stored.versions[w.stream] = d.integer(d.field(replies[i], "stream_version"))
+			stored.last.Partition = d.integer(d.field(replies[i], "partition_id"))
+			stored.last.Sequence = d.integer(d.field(replies[i], "partition_sequence"))
 		}
 	}
 	if d.err != nil {
-		return nil, &RetryTimeoutError{OutcomeUnknown: true, cause: d.err}
+		return committed{}, &RetryTimeoutError{OutcomeUnknown: true, cause: d.err}
 	}
-	return versions, nil
+	return stored, nil
 }

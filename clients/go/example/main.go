@@ -1,32 +1,42 @@
 // An account service over HTTP, with request keys, ETags, a read model and a concurrent worker.
 //
-// STORE_URL lists the nodes, separated by commas, and PORT is the port to listen on.
+// STORE_URL lists the nodes, separated by commas, and PORT is the port to listen on. DATABASE_URL is a
+// postgres:// URL or the path of a SQLite file. The default is a temporary file.
 package main
 
 import (
 	"cmp"
 	"context"
+	"database/sql"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"log"
-	"maps"
 	"net/http"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
+
+	_ "github.com/jackc/pgx/v5/stdlib"
+	_ "github.com/mattn/go-sqlite3"
+	"golang.org/x/sync/errgroup"
 
 	sierradb "example.invalid/owner/sierradb.git/clients/go"
 )
 
-const requestTimeout = 30 * time.Second
+const (
+	requestTimeout      = 30 * time.Second
+	startTimeout        = time.Minute
+	databaseConnections = 10
+)
 
 var (
 	errInsufficientFunds = errors.New("insufficient funds")
 	errAccountChanged    = errors.New("the account has changed")
+	errDatabase          = errors.New("the database is unavailable")
 
 	accounts = sierradb.Filter{Prefixes: []string{"account:"}}
 )
@@ -40,6 +50,10 @@ type account struct {
 }
 
 func streamOf(id string) string { return "account:{" + id + "}" }
+
+func idOf(stream string) string {
+	return strings.TrimSuffix(strings.TrimPrefix(stream, "account:{"), "}")
+}
 
 // balanceOf sums the deposits and withdrawals.
 func balanceOf(events ...sierradb.Event) (int64, error) {
@@ -99,9 +113,7 @@ func move(tx *sierradb.Tx, stream, eventName string, m movement, ifMatch string)
 
 type service struct {
 	store *sierradb.Store
-
-	mu       sync.Mutex
-	balances map[string]int64 // the read model
+	db    *sql.DB // holds the read model
 }
 
 func (s *service) postMovement(eventName string) http.HandlerFunc {
@@ -120,6 +132,9 @@ func (s *service) postMovement(eventName string) http.HandlerFunc {
 		outcome, err := sierradb.Execute(r.Context(), s.store, options, func(tx *sierradb.Tx) (account, error) {
 			return move(tx, streamOf(id), eventName, m, r.Header.Get("If-Match"))
 		})
+		if err == nil {
+			err = s.store.WaitFor(r.Context(), "balances", s.db, outcome.Position)
+		}
 		if err != nil {
 			fail(w, err)
 			return
@@ -144,11 +159,31 @@ func (s *service) getAccount(w http.ResponseWriter, r *http.Request) {
 	respond(w, account{Balance: balance})
 }
 
-func (s *service) getBalances(w http.ResponseWriter, _ *http.Request) {
-	s.mu.Lock()
-	balances := maps.Clone(s.balances)
-	s.mu.Unlock()
+func (s *service) getBalances(w http.ResponseWriter, r *http.Request) {
+	balances, err := s.queryBalances(r.Context())
+	if err != nil {
+		fail(w, errors.Join(errDatabase, err))
+		return
+	}
 	respond(w, balances)
+}
+
+func (s *service) queryBalances(ctx context.Context) (map[string]int64, error) {
+	rows, err := s.db.QueryContext(ctx, "SELECT account, balance FROM balances")
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	balances := map[string]int64{}
+	for rows.Next() {
+		var id string
+		var balance int64
+		if err := rows.Scan(&id, &balance); err != nil {
+			return nil, err
+		}
+		balances[id] = balance
+	}
+	return balances, rows.Err()
 }
 
 func respond(w http.ResponseWriter, body any) {
@@ -177,7 +212,8 @@ func statusOf(err error) int {
 		return http.StatusPreconditionFailed
 	case errors.Is(err, sierradb.ErrKeyReused):
 		return http.StatusUnprocessableEntity
-	case errors.As(err, &timeout), errors.Is(err, sierradb.ErrDiskFull):
+	case errors.As(err, &timeout), errors.Is(err, sierradb.ErrDiskFull),
+		errors.Is(err, sierradb.ErrReadModelTimeout), errors.Is(err, errDatabase):
 		return http.StatusServiceUnavailable
 	case errors.As(err, &reply) && reply.Code == "INVALIDARG": // such as an overlong id
 		return http.StatusBadRequest
@@ -186,24 +222,18 @@ func statusOf(err error) int {
 	}
 }
 
-// project builds the read model. The model lives in memory, so it starts with an empty token.
 func (s *service) project(ctx context.Context) error {
-	for page, err := range s.store.FollowWith(ctx, "", sierradb.FollowOptions{Name: "balances", Filter: accounts}) {
-		if err != nil {
-			return err
-		}
-		for _, event := range page.Events {
-			change, err := balanceOf(event)
-			if err != nil {
-				return err
-			}
-			id := strings.TrimSuffix(strings.TrimPrefix(event.Stream, "account:{"), "}")
-			s.mu.Lock()
-			s.balances[id] += change
-			s.mu.Unlock()
-		}
+	return s.store.Project(ctx, "balances", s.db, sierradb.ProjectOptions{Filter: accounts}, addMovement)
+}
+
+func addMovement(ctx context.Context, tx *sql.Tx, event sierradb.Event) error {
+	change, err := balanceOf(event)
+	if err != nil {
+		return err
 	}
-	return nil
+	_, err = tx.ExecContext(ctx, `INSERT INTO balances VALUES ($1, $2) ON CONFLICT (account)
+		DO UPDATE SET balance = balances.balance + excluded.balance`, idOf(event.Stream), change)
+	return err
 }
 
 func (s *service) notify(ctx context.Context) error {
@@ -235,24 +265,73 @@ func (s *service) serve(ctx context.Context) error {
 	}
 }
 
-func main() {
+// run runs the tasks until ctx ends or one of them fails, and then stops them all.
+func (s *service) run(ctx context.Context) error {
+	tasks, ctx := errgroup.WithContext(ctx)
+	projecting, stopProjecting := context.WithCancel(context.Background())
+	tasks.Go(func() error {
+		defer stopProjecting() // the last requests still wait for the read model
+		return s.serve(ctx)
+	})
+	tasks.Go(func() error { return s.project(projecting) })
+	tasks.Go(func() error { return s.notify(ctx) })
+	return tasks.Wait()
+}
+
+func openDatabase(url string) (*sql.DB, error) {
+	if strings.HasPrefix(url, "postgres://") || strings.HasPrefix(url, "postgresql://") {
+		return sql.Open("pgx", url)
+	}
+	return sql.Open("sqlite3", url+"?_journal_mode=WAL")
+}
+
+// createTable tries repeatedly, because the database may be starting, or another instance may be creating the table.
+func createTable(db *sql.DB) error {
+	for start := time.Now(); ; time.Sleep(time.Second) {
+		_, err := db.Exec("CREATE TABLE IF NOT EXISTS balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL)")
+		if err == nil || time.Since(start) > startTimeout {
+			return err
+		}
+		log.Print(err)
+	}
+}
+
+func start() error {
 	urls := strings.Split(cmp.Or(os.Getenv("STORE_URL"), "redis://127.0.0.1:9090"), ",")
 	store, err := sierradb.Connect(urls...)
 	if err != nil {
-		log.Fatal(err)
+		return err
 	}
 	defer store.Close()
 
+	databaseURL := os.Getenv("DATABASE_URL")
+	if databaseURL == "" {
+		directory, err := os.MkdirTemp("", "accounts")
+		if err != nil {
+			return err
+		}
+		defer os.RemoveAll(directory)
+		databaseURL = filepath.Join(directory, "balances.db")
+	}
+	db, err := openDatabase(databaseURL)
+	if err != nil {
+		return err
+	}
+	defer db.Close()
+	db.SetMaxOpenConns(databaseConnections)
+	db.SetMaxIdleConns(databaseConnections)
+	if err := createTable(db); err != nil {
+		return err
+	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	s := &service{store: store, balances: map[string]int64{}}
-	var tasks sync.WaitGroup
-	for _, task := range []func(context.Context) error{s.serve, s.project, s.notify} {
-		tasks.Go(func() {
-			if err := task(ctx); err != nil {
-				log.Fatal(err)
-			}
-		})
+	s := &service{store: store, db: db}
+	return s.run(ctx)
+}
+
+func main() {
+	if err := start(); err != nil {
+		log.Fatal(err)
 	}
-	tasks.Wait()
 }

@@ -129,7 +129,9 @@ func (j job) run(ctx context.Context, url, millis, operation string, words []str
 			}
 		}
 	case "work":
-		must(0, store.Work(ctx, words[0], words[1], sierradb.Filter{Prefixes: words[:1], Names: words[2:]}, j.handle))
+		filter := sierradb.Filter{Prefixes: words[:1], Names: words[2:]}
+		settings := sierradb.WorkOptions{Name: words[1], Filter: filter, Grace: 100 * time.Millisecond}
+		must(0, store.WorkWith(ctx, words[0], settings, j.handle))
 	}
 }
 

@@ -3,10 +3,13 @@ package main
 
 import (
 	"context"
+	"database/sql"
 	"fmt"
 	"log"
 	"os"
 	"os/signal"
+
+	_ "github.com/mattn/go-sqlite3"
 
 	sierradb "example.invalid/owner/sierradb.git/clients/go"
 )
@@ -37,6 +40,11 @@ func pay(tx *sierradb.Tx) (string, error) {
 	return "paid", nil
 }
 
+func setStatus(ctx context.Context, tx *sql.Tx, event sierradb.Event) error {
+	_, err := tx.ExecContext(ctx, "REPLACE INTO orders VALUES (?, ?)", event.Stream, event.Name)
+	return err
+}
+
 func sendReceipt(_ context.Context, event sierradb.Event) error {
 	_, err := fmt.Println("receipt for", event.Stream)
 	return err
@@ -58,18 +66,17 @@ func main() {
 		fmt.Println(result)
 	}
 
-	// Follow: build a read model from the events of all orders.
-	statuses := map[string]string{}
-	for page, err := range store.Follow(ctx, "", sierradb.Filter{Prefixes: []string{"order-"}}) {
-		check(err)
-		for _, event := range page.Events {
-			statuses[event.Stream] = event.Name
-		}
-		if page.CaughtUp {
-			break
-		}
-	}
-	fmt.Println(statuses)
+	// Project: build a SQL read model, to which each event is applied once.
+	db, err := sql.Open("sqlite3", "orders.db")
+	check(err)
+	defer db.Close()
+	_, err = db.Exec("CREATE TABLE IF NOT EXISTS orders (id TEXT PRIMARY KEY, status TEXT)")
+	check(err)
+	options := sierradb.ProjectOptions{Filter: sierradb.Filter{Prefixes: []string{"order-"}}, UntilCaughtUp: true}
+	check(store.Project(ctx, "orders", db, options, setStatus))
+	var status string
+	check(db.QueryRow("SELECT status FROM orders WHERE id = ?", order).Scan(&status))
+	fmt.Println(order, status)
 
 	// Work: handle each payment at least once, until you press Ctrl-C.
 	payments := sierradb.Filter{Names: []string{"OrderPaid"}}

@@ -1,0 +1,64 @@
+package sierradb
+
+import (
+	"encoding/base64"
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"strings"
+)
+
+const (
+	tokenFormat    = 1
+	tokenHashBytes = 4
+)
+
+var errMalformedToken = errors.New("the token is malformed, or from a newer release")
+
+// feedPositions holds, for each partition, the first sequence that a token has not passed. It is nil for the empty token.
+type feedPositions []int64
+
+func (p feedPositions) next(partition int64) int64 {
+	if partition >= int64(len(p)) {
+		return 0
+	}
+	return p[partition]
+}
+
+// parseToken decodes a token of the feed, whose format docs/reference/feed.md describes.
+func parseToken(token string) (feedPositions, error) {
+	if token == "" {
+		return nil, nil
+	}
+	rest, ok := tokenBody(token)
+	count, length := binary.Uvarint(rest)
+	if !ok || length <= 0 || count > uint64(len(rest)) {
+		return nil, errMalformedToken
+	}
+	rest = rest[length:]
+
+	positions := make(feedPositions, count)
+	for i := range positions {
+		next, length := binary.Uvarint(rest)
+		if next > 0 {
+			length += tokenHashBytes
+		}
+		if length <= 0 || length > len(rest) {
+			return nil, errMalformedToken
+		}
+		positions[i], rest = int64(next), rest[length:]
+	}
+	return positions, nil
+}
+
+// tokenBody verifies a token, and returns the bytes between the filter's hash and the checksum.
+func tokenBody(token string) ([]byte, bool) {
+	withoutFilterVersion, _, _ := strings.Cut(token, ".")
+	data, err := base64.RawURLEncoding.DecodeString(withoutFilterVersion)
+	start, end := 1+tokenHashBytes, len(data)-crc32.Size
+	if err != nil || end < start || data[0] != tokenFormat {
+		return nil, false
+	}
+	checksum := crc32.Checksum(data[:end], crc32.MakeTable(crc32.Castagnoli))
+	return data[start:end], checksum == binary.BigEndian.Uint32(data[end:])
+}
