@@ -1,8 +1,16 @@
 // An account service with request keys, ETags, a read model and a concurrent worker.
+// DATABASE_URL is a postgres:// URL, which needs the package pg, or the path of a SQLite file.
 import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 import { json } from "node:stream/consumers";
-import { DiskFullError, type Event, KeyReusedError, RetryTimeoutError, Store } from "sierradb";
+import {
+  DiskFullError,
+  type Event,
+  KeyReusedError,
+  ReadModelTimeoutError,
+  RetryTimeoutError,
+  Store,
+} from "sierradb";
 
 type Movement = { name: "Deposited" | "Withdrawn"; data: { amount: number } };
 type Answer = { status: number; body: object; version?: bigint };
@@ -18,7 +26,16 @@ class HttpError extends Error {
 
 const urls = (process.env.STORE_URL ?? "redis://127.0.0.1:9090").split(",");
 const store = await Store.connect<Movement>(urls);
-const balances = new Map<string, number>();
+
+const CREATE_BALANCES =
+  "CREATE TABLE IF NOT EXISTS balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL)";
+const ADD_TO_BALANCE = `INSERT INTO balances VALUES ($1, $2)
+  ON CONFLICT (account) DO UPDATE SET balance = balances.balance + excluded.balance`;
+const SELECT_BALANCES =
+  "SELECT account, CAST(balance AS DOUBLE PRECISION) AS balance FROM balances";
+
+const databaseUrl = process.env.DATABASE_URL ?? ":memory:";
+const balances = /^postgres(ql)?:/.test(databaseUrl) ? await inPostgres() : await inSqlite();
 
 const streamOf = (id: string) => `account:{${id}}`;
 const idOf = (stream: string) => stream.slice("account:{".length, -1);
@@ -32,7 +49,7 @@ function evolve(balance: number, event: Movement | Event<Movement>): number {
 
 async function move(id: string, movement: Movement, key: string, etag?: string): Promise<Answer> {
   const account = streamOf(id);
-  const { result, versions } = await store.execute(
+  const outcome = await store.execute(
     async (tx) => {
       const events = await tx.read(account);
       if (etag && etag !== `"${versionOf(events)}"`) throw new HttpError(412, "stale ETag");
@@ -43,7 +60,8 @@ async function move(id: string, movement: Movement, key: string, etag?: string):
     },
     { key: `request:{${id}}:${key}`, fingerprint: `${movement.name} ${movement.data.amount}` },
   );
-  return { status: 200, body: result, version: versions[account] };
+  await store.waitFor("balances", balances.db, outcome);
+  return { status: 200, body: outcome.result, version: outcome.versions[account] };
 }
 
 async function show(id: string): Promise<Answer> {
@@ -51,12 +69,47 @@ async function show(id: string): Promise<Answer> {
   return { status: 200, body: { balance: events.reduce(evolve, 0) }, version: versionOf(events) };
 }
 
-async function project(): Promise<void> {
-  for await (const page of store.follow("", { name: "balances", prefixes: ["account:"] })) {
-    for (const event of page.events) {
-      const id = idOf(event.stream);
-      balances.set(id, evolve(balances.get(id) ?? 0, event));
-    }
+async function inPostgres() {
+  const { Pool } = await import("pg");
+  const pool = new Pool({
+    connectionString: databaseUrl,
+    query_timeout: 60_000,
+    allowExitOnIdle: true,
+  });
+  // Without the lock, instances that start together could fail to create the table.
+  await pool.query(`SELECT pg_advisory_xact_lock(1); ${CREATE_BALANCES}`);
+
+  async function project(): Promise<void> {
+    await store.project("balances", pool, {
+      filter: { prefixes: ["account:"] },
+      handler: (db, event) => db.query(ADD_TO_BALANCE, [idOf(event.stream), evolve(0, event)]),
+    });
+  }
+  return { db: pool, project, rows: async () => (await pool.query(SELECT_BALANCES)).rows };
+}
+
+async function inSqlite() {
+  const { DatabaseSync } = await import("node:sqlite");
+  const db = new DatabaseSync(databaseUrl, { timeout: 5000 });
+  db.exec(CREATE_BALANCES);
+  const add = db.prepare(ADD_TO_BALANCE);
+
+  async function project(): Promise<void> {
+    await store.project("balances", db, {
+      filter: { prefixes: ["account:"] },
+      handler: (_, event) => add.run({ $1: idOf(event.stream), $2: evolve(0, event) }),
+    });
+  }
+  return { db, project, rows: async () => db.prepare(SELECT_BALANCES).all() };
+}
+
+async function list(): Promise<Answer> {
+  try {
+    const rows = await balances.rows();
+    return { status: 200, body: Object.fromEntries(rows.map((row) => [row.account, row.balance])) };
+  } catch (error) {
+    console.error(error);
+    throw new HttpError(503, "the database is unavailable");
   }
 }
 
@@ -66,9 +119,7 @@ function notify(event: Event<Movement>): void {
 
 async function route(request: IncomingMessage): Promise<Answer> {
   const { method, url = "", headers } = request;
-  if (method === "GET" && url === "/balances") {
-    return { status: 200, body: Object.fromEntries(balances) };
-  }
+  if (method === "GET" && url === "/balances") return list();
   const match = /^\/accounts\/([^/?]+)(?:\/(deposits|withdrawals))?$/.exec(url);
   if (!match) throw new HttpError(404, "not found");
   const [, encodedId, action] = match;
@@ -100,7 +151,10 @@ function failure(error: unknown): Answer {
   if (error instanceof URIError) return { status: 400, body: { error: "malformed URL" } };
   if (error instanceof KeyReusedError) return { status: 422, body: { error: "key reused" } };
   console.error(error);
-  const isUnavailable = error instanceof RetryTimeoutError || error instanceof DiskFullError;
+  const isUnavailable =
+    error instanceof RetryTimeoutError ||
+    error instanceof ReadModelTimeoutError ||
+    error instanceof DiskFullError;
   return { status: isUnavailable ? 503 : 500, body: { error: "the request has failed" } };
 }
 
@@ -114,7 +168,7 @@ server.listen(Number(process.env.PORT ?? 8000), "127.0.0.1");
 process.once("SIGTERM", () => server.close()).once("SIGINT", () => server.close());
 
 await Promise.all([
-  project(),
+  balances.project(),
   store.work("notifications", notify, { prefixes: ["account:"], concurrency: 16 }),
   once(server, "close").then(() => store.close()),
-]);
+]).finally(() => store.close());

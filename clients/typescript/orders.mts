@@ -1,3 +1,4 @@
+import { DatabaseSync } from "node:sqlite";
 import { type Event, Store, type Transaction } from "sierradb";
 
 async function place(tx: Transaction, order: string): Promise<void> {
@@ -12,6 +13,10 @@ async function pay(tx: Transaction, order: string): Promise<string> {
   return "paid";
 }
 
+function saveStatus(db: DatabaseSync, event: Event): void {
+  db.prepare("REPLACE INTO orders VALUES (?, ?)").run(event.stream, event.name);
+}
+
 function sendReceipt(event: Event): void {
   console.log("receipt for", event.stream);
 }
@@ -24,13 +29,12 @@ await store.decide((tx) => place(tx, "order-17"));
 console.log(await store.decide((tx) => pay(tx, "order-17")));
 console.log(await store.decide((tx) => pay(tx, "order-17")));
 
-// Follow: build a read model from the events of all orders.
-const statuses: Record<string, string> = {};
-for await (const page of store.follow("", { prefixes: ["order-"] })) {
-  for (const event of page.events) statuses[event.stream] = event.name;
-  if (page.caughtUp) break;
-}
-console.log(JSON.stringify(statuses));
+// Project: build a SQL read model from the events of all orders.
+const db = new DatabaseSync(":memory:");
+db.exec("CREATE TABLE orders (id TEXT PRIMARY KEY, status TEXT)");
+const filter = { prefixes: ["order-"] };
+await store.project("orders", db, { handler: saveStatus, filter, untilCaughtUp: true });
+console.log(JSON.stringify(db.prepare("SELECT * FROM orders").all()));
 
 // Work: handle each payment at least once, until you press Ctrl-C.
 await store.work("receipts", sendReceipt, { names: ["OrderPaid"] });

@@ -1,11 +1,26 @@
+import { isDate } from "node:util/types";
+import { toMillis } from "./arguments.js";
 import type { Call } from "./call.js";
 import { hasCode, RetryTimeoutError } from "./errors.js";
-import { encodeEvent, type NewEvent } from "./events.js";
+import { encodeEvent, type NewEvent, newEventId } from "./events.js";
 import type { StreamState } from "./history.js";
 import { type Command, expectation, field, type Reply, versionOf } from "./protocol.js";
 
 /** The server disconnects after an oversized command, but only rejects an oversized transaction. */
 const MAX_EVENTS_PER_COMMAND = 100;
+
+/** The place of an event in the log. */
+export interface Position {
+  partition: number;
+  sequence: bigint;
+}
+
+export interface Commit {
+  /** The last version of each stream that got events. */
+  versions: Map<string, bigint>;
+  /** The position of the last event, if any. */
+  position?: Position;
+}
 
 interface Write {
   stream: string;
@@ -36,9 +51,18 @@ export class Batch {
     }
   }
 
-  setDeadline(stream: string, afterMs: number, event: NewEvent): void {
-    const due = `+${Math.max(0, Math.ceil(afterMs))}ms`;
-    const command = ["ELATER", due, stream, ...encodeEvent(event, this.defaultMetadata)];
+  setDeadline(stream: string, due: number | Date, event: NewEvent): void {
+    const command = [
+      "ELATER",
+      dueArgument(due),
+      stream,
+      ...encodeEvent(event, this.defaultMetadata),
+    ];
+    this.writes.push({ stream, command, isAppend: false });
+  }
+
+  cancelDeadline(stream: string): void {
+    const command = ["ELATER", "NEVER", stream, "EVENT_ID", newEventId()];
     this.writes.push({ stream, command, isAppend: false });
   }
 
@@ -72,15 +96,16 @@ export class Batch {
     return versions;
   }
 
-  /** Stores the writes, and returns the last version of each stream that got events. */
-  async commit(call: Call): Promise<Map<string, bigint>> {
+  async commit(call: Call): Promise<Commit> {
     const { appendMany } = call.shortcuts;
     const command = appendMany.isAvailable ? this.appendManyCommand() : undefined;
     if (!command) return this.transact(call);
     try {
-      const events = field(await call.write(command), "events") as Reply[];
+      const reply = await call.write(command);
+      const events = field(reply, "events") as Reply[];
       const version = versionOf(field(events[events.length - 1], "stream_version"));
-      return new Map([[this.writes[0].stream, version]]);
+      const position = positionOf(reply, "last_partition_sequence");
+      return { versions: new Map([[this.writes[0].stream, version]]), position };
     } catch (error) {
       const mayBeStored = error instanceof RetryTimeoutError && error.outcomeUnknown;
       const rejection = mayBeStored ? error.cause : error;
@@ -104,15 +129,18 @@ export class Batch {
     return command;
   }
 
-  private async transact(call: Call, mayBeStored = false): Promise<Map<string, bigint>> {
+  private async transact(call: Call, mayBeStored = false): Promise<Commit> {
     const checks = this.checkCommands();
     const replies = await call.transact([...checks, ...this.writeCommands()], mayBeStored);
     const versions = new Map<string, bigint>();
+    let position: Position | undefined;
     this.writes.forEach(({ stream, isAppend }, i) => {
+      if (!isAppend) return;
       const reply = replies[checks.length + i];
-      if (isAppend) versions.set(stream, versionOf(field(reply, "stream_version")));
+      versions.set(stream, versionOf(field(reply, "stream_version")));
+      position = positionOf(reply, "partition_sequence");
     });
-    return versions;
+    return { versions, position };
   }
 
   /** Checks every stream, because an ECHECK also stops the writes behind a rejected MULTI. */
@@ -134,4 +162,18 @@ export class Batch {
       return [...command, "EXPECTED_VERSION", expectation(version)];
     });
   }
+}
+
+function positionOf(reply: Reply, sequenceKey: string): Position {
+  return {
+    partition: Number(field(reply, "partition_id")),
+    sequence: versionOf(field(reply, sequenceKey)),
+  };
+}
+
+function dueArgument(due: number | Date): string {
+  if (isDate(due)) return due.toISOString();
+  const ms = Math.max(0, Math.ceil(toMillis("a deadline that is not a Date", due)));
+  if (ms === Infinity) throw new RangeError("a deadline must be finite: use cancelDeadline");
+  return `+${ms}ms`;
 }

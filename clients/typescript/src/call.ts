@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Channel } from "./channel.js";
 import type { Connection } from "./connection.js";
 import {
@@ -15,13 +16,18 @@ const FIRST_BACKOFF_MS = 10;
 const MAX_BACKOFF_MS = 500;
 const MAX_LAGGING_READS = 6;
 
+/** Awaited before each request, so that a call that is cancelled at once sends nothing. */
+const CALLER_HAS_YIELDED = Promise.resolve();
+
 /** Interrupts the waits of a call that has ended. */
 class Interrupted extends Error {}
 
 /** The requests of one operation, which are retried until the call ends. */
 export class Call {
   private readonly interrupts = new Set<(error: Interrupted) => void>();
-  private readonly removeLimit?: () => void;
+  private removeLimit?: () => void;
+  /** A limit in milliseconds counts from the last advance of the queue that the call waits in. */
+  private progress = { advancedAt: -Infinity };
   private ending?: { reason: unknown };
   private laggingReads = 0;
   private backoffMs = FIRST_BACKOFF_MS;
@@ -32,8 +38,7 @@ export class Call {
     limit: AbortSignal | number,
   ) {
     if (typeof limit === "number") {
-      const timer = setTimeout(() => this.end(new Error(`${limit} ms have passed`)), limit);
-      this.removeLimit = () => clearTimeout(timer);
+      this.endAfter(limit, limit);
     } else {
       this.removeLimit = onAbort(limit, () => this.end(limit.reason));
     }
@@ -41,6 +46,10 @@ export class Call {
 
   get shortcuts(): Channel["shortcuts"] {
     return this.channel.shortcuts;
+  }
+
+  get hasEnded(): boolean {
+    return this.ending !== undefined;
   }
 
   /** Fails the running and all later requests. The owner of a call must end the call. */
@@ -53,19 +62,23 @@ export class Call {
 
   /** Sends commands that store no events. */
   read(commands: readonly Command[]): Promise<Reply[]> {
-    return this.request((connection) => connection.send(commands));
+    return this.request((connection) => connection.send(commands, this));
   }
 
   /** Runs an exchange that stores no events. Waits while the server's disk is full. */
   async request<T>(exchange: (connection: Connection) => Promise<T>): Promise<T> {
     let failure: SierraError | undefined;
+    await CALLER_HAS_YIELDED;
     while (!this.ending) {
       const connection = this.channel.connection();
       try {
         if (connection.isReady) return await this.wait(exchange(connection));
         await this.wait(connection.opened);
       } catch (error) {
-        if (error instanceof Interrupted) break;
+        if (error instanceof Interrupted) {
+          connection.leaveIfSilent();
+          break;
+        }
         if (!isTransient(error) && !(error instanceof DiskFullError)) throw error;
         await this.recover(connection, error, failure);
         failure = error;
@@ -95,10 +108,31 @@ export class Call {
     if (this.ending) throw new RetryTimeoutError(false, cause);
   }
 
+  /** Waits for a decision's turn. Each advance of the queue restarts a limit in milliseconds. */
+  async awaitTurn(turn: Promise<void>, queue = this.progress): Promise<void> {
+    this.progress = queue;
+    try {
+      await this.wait(turn);
+    } catch {
+      throw new RetryTimeoutError(false, "the decision has waited for others on the same stream");
+    } finally {
+      this.progress = { advancedAt: queue.advancedAt };
+    }
+  }
+
   /** Waits for a lagging node, and leaves the node if the lag persists. */
   awaitReplica(): Promise<void> {
     if (++this.laggingReads % MAX_LAGGING_READS === 0) this.channel.failOver();
     return this.pause("the node lags, or the stream's last event is lost");
+  }
+
+  private endAfter(ms: number, limitMs: number): void {
+    const timer = setTimeout(() => {
+      const remainingMs = this.progress.advancedAt + limitMs - performance.now();
+      if (remainingMs > 0) this.endAfter(remainingMs, limitMs);
+      else this.end(new Error(`${limitMs} ms have passed`));
+    }, ms);
+    this.removeLimit = () => clearTimeout(timer);
   }
 
   private async sendWrites(
@@ -107,6 +141,7 @@ export class Call {
     mayBeStored = false,
   ): Promise<Reply> {
     let failure: SierraError | undefined;
+    await CALLER_HAS_YIELDED;
     while (!this.ending) {
       const connection = this.channel.connection();
       let isSent = false;
@@ -118,11 +153,14 @@ export class Call {
         }
         if (this.ending || !connection.isReady) continue;
         isSent = true;
-        const replies = await this.wait(connection.send(commands));
+        const replies = await this.wait(connection.send(commands, this));
         return replies[replies.length - 1];
       } catch (error) {
         if (error instanceof Interrupted) {
-          if (isSent) connection.abandon();
+          if (isSent) {
+            connection.onWriteCancelled();
+            await nextTurn(); // node-redis writes in this turn, which must precede the call's error
+          }
           mayBeStored ||= isSent;
           break;
         }

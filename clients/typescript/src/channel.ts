@@ -2,6 +2,7 @@ import type { RedisClientType } from "redis";
 import { Connection } from "./connection.js";
 import { Endpoints } from "./endpoints.js";
 import { Shortcut } from "./shortcut.js";
+import type { Queues } from "./turns.js";
 
 /** A client from `createClient` of node-redis, with any version, options and modules. */
 export interface RedisClient {
@@ -14,6 +15,7 @@ const channelsOfClients = new WeakMap<RedisClient, Channel>();
 /** A connection that is opened on demand, and replaced after a failure. */
 export class Channel {
   readonly shortcuts = { consistentScan: new Shortcut(), appendMany: new Shortcut() };
+  readonly queues: Queues = new Map();
 
   private current?: Connection;
 
@@ -41,7 +43,7 @@ export class Channel {
 
   /** Returns the connection, which may still be opening. */
   connection(): Connection {
-    if (!this.current || this.current.isClosed) {
+    if (!this.current?.takesRequests) {
       const endpoint = this.endpoints.current;
       this.current = new Connection(endpoint, this.blockMs, (fault) =>
         this.endpoints.leave(endpoint, fault),

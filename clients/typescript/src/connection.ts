@@ -18,6 +18,10 @@ const COMMAND_OPTIONS = {
   timeout: undefined, // would drop single commands from a transaction
 };
 
+interface Caller {
+  readonly hasEnded: boolean;
+}
+
 /** One socket, shared by concurrent requests. Keeps the process alive only during a request. */
 export class Connection {
   /** Settles when the login has succeeded or failed. */
@@ -28,15 +32,15 @@ export class Connection {
   private readonly client: ReturnType<typeof createClient>;
   private readonly teardown = new AbortController();
   private readonly silence: NodeJS.Timeout;
-  /** The functions that reject the unanswered requests. */
-  private readonly pending = new Set<(error: SierraError) => void>();
+  /** The functions that reject the unanswered requests, and the callers of these requests. */
+  private readonly pending = new Map<(error: SierraError) => void, Caller | undefined>();
   private silentSince = 0;
   private state: "opening" | "ready" | "draining" | "closed" = "opening";
 
   /** Calls `onLost` if the node fails, closes the connection or does not reply in time. */
   constructor(
     readonly endpoint: Endpoint,
-    blockMs: number,
+    private readonly blockMs: number,
     private readonly onLost: (fault: Fault) => void,
   ) {
     const { options } = endpoint;
@@ -66,16 +70,20 @@ export class Connection {
     return this.state === "ready";
   }
 
+  get takesRequests(): boolean {
+    return this.state === "opening" || this.state === "ready";
+  }
+
   get isClosed(): boolean {
     return this.state === "closed";
   }
 
   /** Sends commands in one round trip. Returns their replies, or throws the first error. */
-  send(commands: readonly Command[]): Promise<Reply[]> {
+  send(commands: readonly Command[], caller?: Caller): Promise<Reply[]> {
     const replies = commands.map((command) =>
       this.client.sendCommand<Reply>(command, COMMAND_OPTIONS),
     );
-    return this.watch(Promise.all(replies));
+    return this.watch(Promise.all(replies), caller);
   }
 
   /** Closes the connection once all requests have their replies. */
@@ -84,12 +92,26 @@ export class Connection {
     else this.state = "draining";
   }
 
-  /** Closes the connection of a cancelled request, which could otherwise still be sent. */
+  /** Sends later requests elsewhere if the node seems silent. Running requests keep waiting. */
+  leaveIfSilent(): void {
+    if (!this.isReady || this.silentMs() < SUSPICIOUS_SILENCE_MS) return;
+    this.drain();
+    this.reportSilence();
+  }
+
+  /** Discards what remains unsent of a cancelled write, unless other calls need the connection. */
+  onWriteCancelled(): void {
+    for (const caller of this.pending.values()) {
+      if (!caller?.hasEnded) return this.leaveIfSilent();
+    }
+    this.abandon();
+  }
+
+  /** Closes the connection. The node's next connection continues to count the silence. */
   abandon(): void {
-    const reason = new Error("another call on the connection was cancelled");
-    const silentMs = this.pending.size > 0 ? performance.now() - this.silentSince : 0;
-    if (silentMs >= SUSPICIOUS_SILENCE_MS) this.fail(reason, "silence");
-    else this.close(reason);
+    if (this.pending.size > 0) this.endpoint.silentMs = this.silentMs();
+    this.close();
+    if (this.endpoint.silentMs >= SUSPICIOUS_SILENCE_MS) this.reportSilence();
   }
 
   /** Closes the connection now, and discards the commands that are not yet sent. */
@@ -97,7 +119,7 @@ export class Connection {
     if (this.isClosed) return;
     this.state = "closed";
     clearTimeout(this.silence);
-    for (const reject of this.pending) reject(translate(reason));
+    for (const reject of this.pending.keys()) reject(translate(reason));
     this.pending.clear();
     if (this.client.isOpen) this.client.destroy();
     this.teardown.abort(); // destroy() misses a socket that is still connecting
@@ -123,6 +145,17 @@ export class Connection {
     }
   }
 
+  private silentMs(): number {
+    if (this.pending.size === 0) return 0;
+    const expectedMs = this.state === "opening" ? 0 : this.blockMs;
+    return this.endpoint.silentMs + Math.max(0, performance.now() - this.silentSince - expectedMs);
+  }
+
+  private reportSilence(): void {
+    this.endpoint.silentMs = 0;
+    this.onLost("silence");
+  }
+
   private fail(cause: unknown, fault: Fault = "disconnection"): void {
     if (this.isClosed) return;
     this.close(cause);
@@ -130,10 +163,10 @@ export class Connection {
   }
 
   /** Applies the socket timeout to a request. */
-  private watch<T>(request: Promise<T>): Promise<T> {
+  private watch<T>(request: Promise<T>, caller?: Caller): Promise<T> {
     return new Promise((resolve, reject) => {
       if (this.pending.size === 0) this.restartTimeout();
-      this.pending.add(reject);
+      this.pending.set(reject, caller);
       request.then(
         (reply) => {
           resolve(reply);
@@ -155,6 +188,7 @@ export class Connection {
 
   private onAnswered(request: (error: SierraError) => void): void {
     this.pending.delete(request);
+    if (this.isReady) this.endpoint.silentMs = 0;
     if (this.pending.size > 0) this.restartTimeout();
     else if (this.state === "draining") this.close();
     else this.silence.unref();

@@ -1,10 +1,11 @@
-import type { Batch } from "./batch.js";
+import type { Batch, Commit, Position } from "./batch.js";
 import type { Call } from "./call.js";
 import { hasCode, SierraError, WrongVersionError } from "./errors.js";
 import type { NewEvent } from "./events.js";
 import { readVersions } from "./history.js";
 import type { Receipt, RequestKey } from "./receipt.js";
 import { Attempt, type DecisionContext, type Transaction } from "./transaction.js";
+import { type Queues, Turn } from "./turns.js";
 
 /** Reads streams and appends events. Can run several times, so it must have no other effects. */
 export type Decision<E extends NewEvent, T> = (transaction: Transaction<E>) => T | Promise<T>;
@@ -16,59 +17,79 @@ export interface Outcome<T> {
   versions: Record<string, bigint>;
   /** Whether this is the stored outcome of an earlier request with the same key. */
   repeated: boolean;
+  /** The partition of the last appended event or the receipt, if any. Not enumerable. */
+  partition?: number;
+  /** That event's sequence in the partition. Not enumerable. */
+  sequence?: bigint;
 }
 
-const CONFLICT = Symbol("conflict");
+/** The end of an attempt that must run again, with the contended stream if it is known. */
+class Conflict {
+  constructor(readonly stream?: string) {}
+}
 
 /** Runs a decision until an attempt meets no conflict. */
 export async function runDecision<E extends NewEvent>(
   context: DecisionContext,
+  queues: Queues,
   decision: Decision<E, unknown>,
   key?: RequestKey,
 ): Promise<Outcome<unknown>> {
-  for (;;) {
-    const outcome = await runAttempt(context, decision, key);
-    if (outcome !== CONFLICT) return outcome;
-    await context.call.pause("the streams of the decision keep changing");
+  const turn = new Turn(queues, context.call);
+  try {
+    for (;;) {
+      const outcome = await runAttempt(context, turn, decision, key);
+      if (!(outcome instanceof Conflict)) return outcome;
+      await turn.awaitRetry(outcome.stream);
+    }
+  } finally {
+    turn.finish();
   }
 }
 
 async function runAttempt<E extends NewEvent>(
   context: DecisionContext,
+  turn: Turn,
   decision: Decision<E, unknown>,
   key?: RequestKey,
-): Promise<Outcome<unknown> | typeof CONFLICT> {
+): Promise<Outcome<unknown> | Conflict> {
   const attempt = new Attempt<E>(context);
   const earlierReceipt = key && (await key.findReceipt(attempt));
-  if (earlierReceipt) return outcomeOf(earlierReceipt, true);
+  if (earlierReceipt) return withPosition(outcomeOf(earlierReceipt, true), earlierReceipt);
 
   let result: unknown;
   try {
     result = await decision(attempt);
   } catch (error) {
-    attempt.finish();
+    attempt.fail(error);
     // A refusal counts only if the state that the decision has seen really existed.
     if (error instanceof SierraError || (await attempt.isConsistent())) throw error;
-    return CONFLICT;
+    return new Conflict();
   }
   attempt.finish();
 
   const receipt = key && (await key.addReceipt(context.call, attempt.batch, result));
   if (attempt.batch.isEmpty) {
-    return (await attempt.isConsistent()) ? { result, versions: {}, repeated: false } : CONFLICT;
+    if (!(await attempt.isConsistent())) return new Conflict();
+    return withPosition({ result, versions: {}, repeated: false });
   }
+  const contended = turn.findQueue(() => attempt.batch.predictVersions().keys());
+  if (contended) return new Conflict(contended);
   try {
-    const versions = await commit(context.call, attempt.batch);
-    return receipt ? outcomeOf(receipt, false) : { result, versions, repeated: false };
+    const { versions, position } = await commit(context.call, attempt.batch);
+    const outcome = receipt
+      ? outcomeOf(receipt, false)
+      : { result, versions: Object.fromEntries(versions), repeated: false };
+    return withPosition(outcome, position);
   } catch (error) {
-    if (error instanceof WrongVersionError) return CONFLICT;
+    if (error instanceof WrongVersionError) return new Conflict(error.stream);
     throw error;
   }
 }
 
-async function commit(call: Call, batch: Batch): Promise<Record<string, bigint>> {
+async function commit(call: Call, batch: Batch): Promise<Commit> {
   const lowest = batch.hasChosenIds ? await lowestNewVersions(call, batch) : undefined;
-  const versions = await batch.commit(call);
+  const { versions, position } = await batch.commit(call);
   // The server answers a repeated event id with the version of the original event.
   if (lowest && [...versions].some(([stream, version]) => version < (lowest.get(stream) ?? 0n))) {
     console.warn(
@@ -76,7 +97,7 @@ async function commit(call: Call, batch: Batch): Promise<Record<string, bigint>>
         "be wrong. To get the first result, use execute with a request key.",
     );
   }
-  return Object.fromEntries(versions);
+  return { versions, position };
 }
 
 /** Returns the versions that the streams have at least, if the batch's events are new. */
@@ -96,4 +117,10 @@ async function lowestNewVersions(call: Call, batch: Batch): Promise<Map<string, 
 function outcomeOf({ result, versions }: Receipt, repeated: boolean): Outcome<unknown> {
   const entries = Object.entries(versions).map(([stream, version]) => [stream, BigInt(version)]);
   return { result, versions: Object.fromEntries(entries), repeated };
+}
+
+/** Hides the position from comparisons and JSON, which programs for 0.8.0 apply to an outcome. */
+function withPosition<T>(outcome: Outcome<T>, position?: Position): Outcome<T> {
+  Object.defineProperty(outcome, "partition", { value: position?.partition });
+  return Object.defineProperty(outcome, "sequence", { value: position?.sequence });
 }

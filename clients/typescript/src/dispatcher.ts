@@ -1,47 +1,29 @@
 import type { Event, NewEvent } from "./events.js";
-import { Delay, Park, type Rejection, type Verdict } from "./rejections.js";
-import { LinkedController } from "./signals.js";
+import { Delivery, type Handlers } from "./handlers.js";
+import { MAX_HOLDS } from "./member.js";
+import type { Rejection, Verdict } from "./rejections.js";
 
 /** After this time, no further event of a page begins, so that other members get their share. */
 const PAGE_TIME_MS = 5000;
+/** How long free slots wait for the last handlers of a page. Holding a stream costs a write. */
+const PATIENCE_MS = 250;
 
-/** Handles an event. The signal aborts when the handler times out or the worker stops. */
-export type Handler<E extends NewEvent = NewEvent> = (
-  event: Event<E>,
-  signal: AbortSignal,
-) => unknown;
-
-export interface DispatchOptions {
-  /** How many streams are handled at once. Each stream stays in order. The default is 1. */
-  concurrency?: number;
-  /** Aborts the handler's signal after this time, and rejects the event once the handler returns. */
-  timeoutMs?: number;
-}
-
-/** Passes the events of one page to a handler. */
+/** Passes the events of one page to the handlers. */
 export class Dispatcher<E extends NewEvent> {
-  /** The events that have not begun, in the order of the page. */
-  private readonly waiting: { event: Event<E>; stream: string }[];
-  /** The streams whose event is running or rejected. */
-  private readonly blocked = new Set<string>();
-  private readonly rejections: Rejection[] = [];
+  /** The events without a result, in the order of the page. */
+  private readonly open: Set<Delivery<E>>;
+  /** The rejections that handlers have caused, by `streamKey`. */
+  private readonly rejected = new Map<string, Delivery<E> & Verdict>();
   private readonly deadline = performance.now() + PAGE_TIME_MS;
+  private lastBegunAt = performance.now();
   private isAbandoned = false;
-  private readonly overdue = new Set<Event<E>>();
 
   constructor(
     events: readonly Event<E>[],
-    private readonly handler: Handler<E>,
-    private readonly options: DispatchOptions,
+    private readonly handlers: Handlers<E>,
     private readonly stop: AbortSignal,
   ) {
-    // With explicit partition keys, several partitions can have a stream of the same id.
-    this.waiting = events.map((event) => ({ event, stream: `${event.partition} ${event.stream}` }));
-  }
-
-  /** Whether a handler is still running after its timeout. */
-  get isOverdue(): boolean {
-    return this.overdue.size > 0;
+    this.open = new Set(events.map((event) => new Delivery(event)));
   }
 
   /** Begins no further events. */
@@ -49,77 +31,53 @@ export class Dispatcher<E extends NewEvent> {
     this.isAbandoned = true;
   }
 
-  /** Waits for all handlers, and returns the first failed or unbegun event of each stream. */
-  async run(): Promise<Rejection[]> {
-    const length = Math.min(this.options.concurrency ?? 1, this.waiting.length);
-    await Promise.all(Array.from({ length }, () => this.handleWaitingEvents()));
-    for (const { event, stream } of this.waiting) {
-      if (this.blocked.has(stream)) continue;
-      this.blocked.add(stream);
-      this.rejections.push({
-        kind: "released",
-        partition: event.partition,
-        sequence: event.sequence,
-      });
+  /**
+   * Handles events until the worker should poll, and returns the first failed or unfinished event
+   * of each stream. Handlers can still be running only if `mayHold`. Another call continues.
+   */
+  async run(mayHold: boolean): Promise<(Delivery<E> & Rejection)[]> {
+    for (;;) {
+      this.advance();
+      const waitMs = this.timeUntilPoll(mayHold);
+      if (waitMs <= 0) break;
+      await this.handlers.awaitReturn(waitMs);
     }
-    return this.rejections;
+    const rejections = new Map(this.rejected);
+    for (const delivery of this.open) {
+      if (rejections.has(delivery.streamKey)) continue;
+      rejections.set(delivery.streamKey, { ...delivery, kind: "released" });
+    }
+    return [...rejections.values()];
   }
 
-  private async handleWaitingEvents(): Promise<void> {
-    while (!this.stop.aborted && !this.isAbandoned && performance.now() < this.deadline) {
-      const index = this.waiting.findIndex(({ stream }) => !this.blocked.has(stream));
-      if (index < 0) return;
-      const [{ event, stream }] = this.waiting.splice(index, 1);
-      const { partition, sequence } = event;
-      this.blocked.add(stream);
-      try {
-        await this.handleWithinTimeout(event);
-        this.blocked.delete(stream);
-      } catch (error) {
-        this.rejections.push({ partition, sequence, ...this.verdictOn(event, error) });
+  /** Takes results and begins events, until all slots are busy or no event can begin. */
+  private advance(): void {
+    const { handlers, rejected } = this;
+    const unbegun = new Set<string>();
+    for (const delivery of this.open) {
+      const { streamKey } = delivery;
+      if (!handlers.hasFreeSlot) return;
+      if (handlers.running.has(streamKey) || rejected.has(streamKey) || unbegun.has(streamKey)) {
+        continue;
+      }
+      const result = handlers.takeResult(delivery);
+      if (result) {
+        this.open.delete(delivery);
+        if (result.kind !== "handled") rejected.set(streamKey, { ...delivery, ...result });
+      } else if (this.stop.aborted || this.isAbandoned || performance.now() >= this.deadline) {
+        unbegun.add(streamKey);
+      } else {
+        handlers.begin(delivery);
+        this.lastBegunAt = performance.now();
       }
     }
   }
 
-  private verdictOn({ stream, version }: Event<E>, error: unknown): Verdict {
-    if (error instanceof Delay || error instanceof Park) return { kind: "failed", error };
-    // An interruption must not count against the event.
-    if (this.stop.aborted && !(error instanceof HandlerTimeout)) return { kind: "released" };
-    console.warn("sierradb: rejecting version %s of %j:", `${version}`, stream, error);
-    return { kind: "failed", error };
-  }
-
-  private async handleWithinTimeout(event: Event<E>): Promise<unknown> {
-    const { handler } = this;
-    const { timeoutMs } = this.options;
-    if (timeoutMs === undefined) return handler(event, this.stop);
-
-    const controller = new LinkedController(this.stop);
-    const deadline = performance.now() + timeoutMs;
-    const timer = setTimeout(() => {
-      this.overdue.add(event);
-      controller.abort(new HandlerTimeout(timeoutMs));
-    }, timeoutMs);
-    // A synchronous handler keeps the timer from firing.
-    const isLate = () => this.overdue.has(event) || performance.now() > deadline;
-    try {
-      await handler(event, controller.signal);
-      if (!isLate()) return;
-    } catch (error) {
-      if (!isLate()) throw error;
-    } finally {
-      clearTimeout(timer);
-      controller.unlink();
-      this.overdue.delete(event);
-    }
-    throw new HandlerTimeout(timeoutMs);
-  }
-}
-
-class HandlerTimeout extends Error {
-  override readonly name = "TimeoutError";
-
-  constructor(timeoutMs: number) {
-    super(`the handler has exceeded ${timeoutMs} ms`);
+  private timeUntilPoll(mayHold: boolean): number {
+    const { running, hasFreeSlot } = this.handlers;
+    if (running.size === 0) return 0;
+    if (!mayHold || this.stop.aborted || !hasFreeSlot || running.size > MAX_HOLDS) return Infinity;
+    const isPageRunning = [...this.open].some(({ streamKey }) => running.has(streamKey));
+    return isPageRunning ? this.lastBegunAt + PATIENCE_MS - performance.now() : 0;
   }
 }

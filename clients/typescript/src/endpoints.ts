@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import type { ConnectionOptions as TlsOptions } from "node:tls";
+import { type ConnectionOptions as TlsOptions, createSecureContext } from "node:tls";
 import type { RedisClientOptions } from "redis";
 import { checkTimeout } from "./arguments.js";
 
@@ -25,6 +25,8 @@ export interface ConnectionOptions {
 export interface Endpoint {
   readonly options: RedisClientOptions;
   readonly socketTimeoutMs: number;
+  /** How long abandoned connections have waited since the node last answered a request. */
+  silentMs: number;
 }
 
 /** Why a node is left. After a refusal, its connection still works. */
@@ -41,14 +43,17 @@ export class Endpoints {
   static fromUrls(urls: readonly string[], options: ConnectionOptions): Endpoints {
     if (urls.length === 0) throw new TypeError("connect needs at least one URL");
     checkTimeout("socketTimeoutMs", options.socketTimeoutMs);
-    return new Endpoints(urls.map((url) => parseEndpoint(url, options)));
+    let tls: TlsOptions | undefined;
+    const sharedTls = () => (tls ??= withSecureContext(options.tls ?? {}));
+    return new Endpoints(urls.map((url) => parseEndpoint(url, options, sharedTls)));
   }
 
   /** Copies the address, login and protocol of a node-redis client. */
   static fromClient(client: RedisClientOptions = {}): Endpoints {
-    const { url, socket, username, password, credentialsProvider, name, RESP } = client;
+    const { url, username, password, credentialsProvider, name, RESP } = client;
+    const socket = client.socket?.tls ? withSecureContext(client.socket) : client.socket;
     const options = { url, socket, username, password, credentialsProvider, name, RESP };
-    return new Endpoints([{ options, socketTimeoutMs: DEFAULT_SOCKET_TIMEOUT_MS }]);
+    return new Endpoints([{ options, socketTimeoutMs: DEFAULT_SOCKET_TIMEOUT_MS, silentMs: 0 }]);
   }
 
   get current(): Endpoint {
@@ -71,7 +76,16 @@ export class Endpoints {
   }
 }
 
-function parseEndpoint(text: string, options: ConnectionOptions): Endpoint {
+/** Parses the certificates once, instead of for each connection. */
+function withSecureContext<T extends TlsOptions>(tls: T): T {
+  return { ...tls, secureContext: tls.secureContext ?? createSecureContext(tls) };
+}
+
+function parseEndpoint(
+  text: string,
+  options: ConnectionOptions,
+  sharedTls: () => TlsOptions,
+): Endpoint {
   const { username, password, tls, socketTimeoutMs = DEFAULT_SOCKET_TIMEOUT_MS } = options;
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (!url?.hostname || !/^rediss?:$/.test(url.protocol) || !/^(\/0?)?$/.test(url.pathname)) {
@@ -86,10 +100,11 @@ function parseEndpoint(text: string, options: ConnectionOptions): Endpoint {
   const tcp = { host, port: Number(url.port || 6379), connectTimeout: CONNECT_TIMEOUT_MS };
   return {
     options: {
-      socket: isSecure ? { servername, ...tls, ...tcp, tls: true } : tcp,
+      socket: isSecure ? { servername, ...sharedTls(), ...tcp, tls: true } : tcp,
       username: decodeURIComponent(url.username) || username,
       password: decodeURIComponent(url.password) || password,
     },
     socketTimeoutMs,
+    silentMs: 0,
   };
 }

@@ -1,3 +1,6 @@
+import { inspect } from "node:util";
+import type { Event } from "./events.js";
+
 /** An error of the store. `code` is the first word of the message, such as NOPERM. */
 export class SierraError extends Error {
   override readonly name: string = this.constructor.name;
@@ -32,6 +35,41 @@ export class RetryTimeoutError extends SierraError {
   ) {
     const outcome = outcomeUnknown ? "the outcome is unknown" : "nothing was stored";
     super(`TIMEOUT ${outcome}: ${String(cause)}`, { cause });
+  }
+}
+
+/** The handler of a read model has failed with `cause`, and the event's page is rolled back. */
+export class ProjectionError extends SierraError {
+  constructor(
+    readModel: string,
+    readonly event: Event,
+    cause: unknown,
+  ) {
+    const subject = `${event.name}, version ${event.version} of ${event.stream}`;
+    super(`PROJECTION the read model ${readModel} cannot apply ${subject}: ${describe(cause)}`, {
+      cause,
+    });
+  }
+}
+
+/** Events that a read model may need have expired or were lost. */
+export class ExpiredError extends SierraError {}
+
+/** A decision is stored, but a read model does not show it yet. */
+export class ReadModelTimeoutError extends SierraError {
+  constructor(readModel: string, cause: unknown) {
+    super(
+      `TIMEOUT the decision is stored, but the read model ${readModel} does not show it yet: ${describe(cause)}`,
+      { cause },
+    );
+  }
+}
+
+export function describe(error: unknown): string {
+  try {
+    return String(error);
+  } catch {
+    return inspect(error); // a handler can throw an object without toString
   }
 }
 

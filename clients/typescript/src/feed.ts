@@ -10,8 +10,12 @@ import { onAbort } from "./signals.js";
 
 const BLOCK_MS = 500;
 
-/** The arguments of a poll that waits for events. */
-export const AWAIT_EVENTS = ["BLOCK", `${BLOCK_MS}`, ...FEED_FIELDS];
+/** Returns the arguments of a poll that waits for events. */
+export function awaitEvents(blockMs = BLOCK_MS): Command {
+  return ["BLOCK", `${blockMs}`, ...FEED_FIELDS];
+}
+
+export type Start = "start" | "latest" | Date;
 
 /** Selects events of the feed. An event must match one prefix and one name. */
 export interface FeedOptions {
@@ -30,6 +34,8 @@ export interface FeedOptions {
 export interface FollowOptions extends FeedOptions {
   /** Lists the consumer and its lag under this name in the metrics and the console. */
   name?: string;
+  /** Where an empty token starts. The default is `"start"`, the first event. */
+  start?: Start;
 }
 
 /** Events of the feed. */
@@ -49,6 +55,18 @@ export function filterArguments(options: FeedOptions): Command {
   if (names?.length) words.push("NAMES", `${names.length}`, ...names.map(String));
   if (erasures) words.push("ERASURES");
   if (filterVersion) words.push("FILTERVERSION", `${filterVersion}`);
+  return words;
+}
+
+export function startArguments(start?: Start): Command {
+  if (start === undefined) return [];
+  if (typeof start === "string") return ["FROM", start.toUpperCase()];
+  return ["FROM", "TIME", `${start.getTime()}`];
+}
+
+export function followArguments(options: FollowOptions): Command {
+  const words = [...startArguments(options.start), ...filterArguments(options), ...awaitEvents()];
+  if (options.name !== undefined) words.push("NAME", String(options.name));
   return words;
 }
 
@@ -91,6 +109,12 @@ export class Poller<E extends NewEvent> {
     }
   }
 
+  pollAfter(token: string, words: Command, signal: AbortSignal): Promise<Page<E> | undefined> {
+    return this.poll(signal, (connection) =>
+      connection.send([["EFEED", "AFTER", token, ...words]]),
+    );
+  }
+
   disconnect(): void {
     this.channel.disconnect();
   }
@@ -102,14 +126,12 @@ export async function* followFeed<E extends NewEvent>(
   options: FollowOptions,
   stop: AbortSignal,
 ): AsyncGenerator<Page<E>, void> {
-  const words = [...filterArguments(options), ...AWAIT_EVENTS];
-  if (options.name !== undefined) words.push("NAME", String(options.name));
+  const words = followArguments(options);
   // The consumer may never resume this generator.
   const unsubscribe = onAbort(stop, () => poller.disconnect());
   try {
     for (;;) {
-      const command = ["EFEED", "AFTER", token, ...words];
-      const page = await poller.poll(stop, (connection) => connection.send([command]));
+      const page = await poller.pollAfter(token, words, stop);
       if (!page) return;
       token = page.token;
       yield page;

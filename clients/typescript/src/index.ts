@@ -1,9 +1,13 @@
+export type { Position } from "./batch.js";
 export type { Decision, Outcome } from "./decision.js";
-export type { Handler } from "./dispatcher.js";
+export type { Handler } from "./handlers.js";
 export {
   DiskFullError,
   DivergedError,
+  ExpiredError,
   KeyReusedError,
+  ProjectionError,
+  ReadModelTimeoutError,
   RetryTimeoutError,
   SierraError,
   TrimmedError,
@@ -12,6 +16,12 @@ export {
 export type { Event, NewEvent } from "./events.js";
 export type { FeedOptions, FollowOptions, Page } from "./feed.js";
 export type { Parser, Stored } from "./json.js";
+export type { Database } from "./projection/database.js";
+export type { PostgresClient, PostgresPool } from "./projection/postgres-session.js";
+export type { ProjectOptions } from "./projection/projection.js";
+export type { Deletion, Filter } from "./projection/selection.js";
+export type { SqliteDatabase } from "./projection/sqlite.js";
+export type { WaitOptions } from "./projection/wait.js";
 export { Delay, Park } from "./rejections.js";
 export { Store } from "./store.js";
 export type {

@@ -19,6 +19,8 @@ const MARK = randomUUID();
 const MARKED_INTEGER = new RegExp(`"${MARK}(-?\\d+)"`, "g");
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 const MANY_DIGITS = /\d{16}/;
+/** The use of a private field, also as TypeScript and esbuild compile it for older targets. */
+const PRIVATE_FIELD = /\bthis\.#[\w$]+(?![\w$(])|__classPrivateFieldSet|__privateSet/;
 
 /** Marks an object whose properties are stored, although it has a `toJSON` for display. */
 export const STORE_PROPERTIES = Symbol("store properties");
@@ -58,6 +60,7 @@ function describeLoss(
       return Array.isArray(parent) ? `an element of type ${typeof value}` : undefined;
     case "object":
       if (value === null) return types.isDate(parent[key]) ? "an invalid Date" : undefined;
+      if (hasOnlyPrivateFields(value)) return "an object whose fields are all private";
       return hasHiddenContents(value) ? Object.prototype.toString.call(value) : undefined;
     default:
       return undefined;
@@ -74,6 +77,16 @@ function hasHiddenContents(value: object): boolean {
   if (Array.isArray(value) || ArrayBuffer.isView(value)) return types.isDataView(value);
   if (Object.prototype.toString.call(value) === "[object Object]") return false;
   return Object.keys(value).length === 0 && !types.isBoxedPrimitive(value);
+}
+
+/** Only the source of a class reveals its private fields. */
+function hasOnlyPrivateFields(value: object): boolean {
+  let type: unknown = value.constructor;
+  if (type === Object || Array.isArray(value) || Object.keys(value).length > 0) return false;
+  for (; typeof type === "function"; type = Object.getPrototypeOf(type)) {
+    if (PRIVATE_FIELD.test(Function.prototype.toString.call(type))) return true;
+  }
+  return false;
 }
 
 /** Like JSON.parse, but converts each integer beyond 2^53 from its digits, by default to a bigint. */

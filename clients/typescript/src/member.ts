@@ -2,15 +2,35 @@ import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import type { Connection } from "./connection.js";
 import { hasCode } from "./errors.js";
-import { AWAIT_EVENTS, type FeedOptions, filterArguments } from "./feed.js";
+import {
+  awaitEvents,
+  type FeedOptions,
+  filterArguments,
+  type Start,
+  startArguments,
+} from "./feed.js";
 import type { Command, Reply } from "./protocol.js";
 import { type Rejection, rejectionArguments } from "./rejections.js";
+
+/** The server's limit of held streams in one poll. */
+export const MAX_HOLDS = 1000;
+/** Only the next poll can end the hold of a stream whose handler has returned. */
+const HOLDING_BLOCK_MS = 100;
+
+/** A stream that the group must neither deliver nor move to another member. */
+export interface Hold {
+  partition: number;
+  stream: string;
+}
+
+/** A node before 0.9.0 has made a poll with holds fail, before the poll had any effect. */
+export class HoldUnsupported extends Error {}
 
 export interface MemberOptions extends FeedOptions {
   /** The member's name, which no other running member may have. The default is unique. */
   name?: string;
   /** Where a new group starts. The default is `"start"`, the first event. */
-  start?: "start" | "latest" | Date;
+  start?: Start;
   /** After how many failures a new group parks an event. By default, there is no limit. */
   maxDeliveries?: number;
 }
@@ -36,8 +56,15 @@ export class Member {
     this.maxDeliveries = options.maxDeliveries;
   }
 
-  poll(connection: Connection, count: number, settlement?: Settlement): Promise<Reply[]> {
-    return this.send(connection, ["COUNT", `${count}`, ...AWAIT_EVENTS], settlement);
+  poll(
+    connection: Connection,
+    count: number,
+    holds: readonly Hold[],
+    settlement?: Settlement,
+  ): Promise<Reply[]> {
+    const words = holds.flatMap(({ partition, stream }) => ["HOLD", `${partition}`, stream]);
+    const waiting = awaitEvents(holds.length > 0 ? HOLDING_BLOCK_MS : undefined);
+    return this.send(connection, [...words, "COUNT", `${count}`, ...waiting], settlement);
   }
 
   leave(connection: Connection, settlement?: Settlement): Promise<Reply[]> {
@@ -61,6 +88,7 @@ export class Member {
         return await connection.send([this.command(action, settlement, canRelease)]);
       } catch (error) {
         if (!hasCode(error, "INVALIDARG", "TRYAGAIN")) throw error;
+        if (action[0] === "HOLD" && error.message.includes("HOLD")) throw new HoldUnsupported();
         if (canRelease && error.message.includes("RELEASE")) {
           canRelease = false;
         } else if (this.maxDeliveries !== undefined && error.message.includes("'MAXDELIVERIES'")) {
@@ -101,10 +129,4 @@ export class Member {
 
 function uniqueName(): string {
   return `${hostname()}-${process.pid}-${randomBytes(4).toString("hex")}`;
-}
-
-function startArguments(start: MemberOptions["start"]): Command {
-  if (start === undefined) return [];
-  if (typeof start === "string") return ["FROM", start.toUpperCase()];
-  return ["FROM", "TIME", `${start.getTime()}`];
 }

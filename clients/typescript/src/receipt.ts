@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
-import type { Batch } from "./batch.js";
+import type { Batch, Position } from "./batch.js";
 import type { Call } from "./call.js";
 import { KeyReusedError, SierraError } from "./errors.js";
+import type { Event } from "./events.js";
 import { readVersions } from "./history.js";
 import { parse, stringify } from "./json.js";
 import type { Transaction } from "./transaction.js";
@@ -13,6 +14,22 @@ export interface Receipt {
   fingerprint: string | null;
   result: unknown;
   versions: Record<string, number | bigint>;
+}
+
+/** Returns false for an application's own event that only has the name of a receipt. */
+export function isReceipt({ name, payload }: Event): boolean {
+  if (name !== EVENT_NAME) return false;
+  try {
+    const { fingerprint, result, versions, ...others } = JSON.parse(payload.toString()) as Receipt;
+    return (
+      (fingerprint === null || /^[0-9a-f]{64}$/.test(fingerprint)) &&
+      result !== undefined &&
+      Object.prototype.toString.call(versions) === "[object Object]" &&
+      Object.keys(others).length === 0
+    );
+  } catch {
+    return false;
+  }
 }
 
 /** The stream that holds the receipt of a request. */
@@ -29,7 +46,9 @@ export class RequestKey {
   }
 
   /** Returns the receipt, unless the request is new or its receipt has expired. */
-  async findReceipt(transaction: Pick<Transaction, "read">): Promise<Receipt | undefined> {
+  async findReceipt(
+    transaction: Pick<Transaction, "read">,
+  ): Promise<(Receipt & Position) | undefined> {
     const [event] = await transaction.read(this.stream, { last: 1, allowTrimmed: true });
     if (!event) return undefined;
     if (event.name === "$erased") {
@@ -44,7 +63,7 @@ export class RequestKey {
         `KEYREUSED the key ${this.stream} belongs to another request: use a new key`,
       );
     }
-    return receipt;
+    return { ...receipt, partition: event.partition, sequence: event.sequence };
   }
 
   /** Adds the receipt to a batch, and returns the receipt as a repetition will read it. */

@@ -1,4 +1,5 @@
-import { inspect } from "node:util";
+import { toMillis } from "./arguments.js";
+import { describe } from "./errors.js";
 import type { Event } from "./events.js";
 import type { Command } from "./protocol.js";
 
@@ -7,11 +8,11 @@ const MAX_REASON_LENGTH = 256;
 
 /** Thrown by a handler to receive its event again after a time, at most a day. */
 export class Delay extends Error {
-  constructor(
-    readonly afterMs: number,
-    reason: string,
-  ) {
+  readonly afterMs: number;
+
+  constructor(afterMs: number, reason: string) {
     super(reason);
+    this.afterMs = toMillis("the delay", afterMs);
   }
 }
 
@@ -40,12 +41,4 @@ export function rejectionArguments(rejection: Rejection, canRelease: boolean): C
     words.push("DELAY", `${delayMs}`);
   }
   return words;
-}
-
-function describe(error: unknown): string {
-  try {
-    return String(error);
-  } catch {
-    return inspect(error); // a handler can throw an object without toString
-  }
 }

@@ -1,8 +1,8 @@
 const SUSPENSION_MS = 60_000;
 
 /**
- * A command that replaces several others, and is suspended if the server rejects it. A suspension
- * expires, because releases and permissions change.
+ * A command or option that has a slower alternative, and is suspended if the server rejects it. A
+ * suspension expires, because releases and permissions change.
  */
 export class Shortcut {
   private resumesAt?: number;

@@ -40,3 +40,31 @@ export class LinkedController extends AbortController {
     for (const unsubscribe of this.subscriptions) unsubscribe();
   }
 }
+
+/** Aborts a controller some time after a signal, and returns a function that prevents this. */
+export function abortAfter(signal: AbortSignal, ms: number, target: AbortController): () => void {
+  let timer: NodeJS.Timeout | undefined;
+  const unsubscribe = onAbort(signal, () => {
+    timer = setTimeout(() => target.abort(signal.reason), ms);
+  });
+  return () => {
+    unsubscribe();
+    clearTimeout(timer);
+  };
+}
+
+/** Waits for a result, or throws the signal's reason. */
+export function unlessAborted<T>(result: Promise<T>, signal: AbortSignal): Promise<T> {
+  let unsubscribe: () => void;
+  return new Promise<T>((resolve, reject) => {
+    unsubscribe = onAbort(signal, () => reject(signal.reason));
+    result.then(resolve, reject);
+  }).finally(() => unsubscribe());
+}
+
+/** Waits until the time has passed or the signal has aborted. */
+export function sleep(ms: number, signal: AbortSignal): Promise<void> {
+  let timer: NodeJS.Timeout;
+  const elapsed = new Promise<void>((resolve) => (timer = setTimeout(resolve, ms)));
+  return unlessAborted(elapsed, signal).catch(() => clearTimeout(timer));
+}

@@ -1,14 +1,21 @@
 import { appendEvents } from "./append.js";
+import { checkHandler, toStreamId } from "./arguments.js";
+import type { Position } from "./batch.js";
 import { Call } from "./call.js";
 import { Channel, type RedisClient } from "./channel.js";
 import { type Decision, type Outcome, runDecision } from "./decision.js";
-import type { Handler } from "./dispatcher.js";
 import { type ConnectionOptions, Endpoints } from "./endpoints.js";
 import { SierraError } from "./errors.js";
 import { decodeEvents, encodeEvent, type Event, type NewEvent, newEventId } from "./events.js";
 import { followFeed, type FollowOptions, type Page, Poller } from "./feed.js";
+import type { Handler } from "./handlers.js";
 import { type Range, readHistory } from "./history.js";
 import { parse, type Parser, type Stored } from "./json.js";
+import type { Database } from "./projection/database.js";
+import type { PostgresClient, PostgresPool } from "./projection/postgres-session.js";
+import { Projection, type ProjectOptions } from "./projection/projection.js";
+import type { SqliteDatabase } from "./projection/sqlite.js";
+import { waitForReadModel, type WaitOptions } from "./projection/wait.js";
 import { field } from "./protocol.js";
 import { RequestKey } from "./receipt.js";
 import { LinkedController } from "./signals.js";
@@ -56,7 +63,7 @@ export class Store<E extends NewEvent = NewEvent> {
   private readonly ownsChannel: boolean;
   private readonly parser: Parser;
   private readonly runningCalls = new Set<Call>();
-  private readonly runningWorkers = new Set<Promise<void>>();
+  private readonly runningConsumers = new Set<Promise<void>>();
   private readonly closing = new AbortController();
   private isClosed = false;
 
@@ -101,12 +108,14 @@ export class Store<E extends NewEvent = NewEvent> {
     }
     const encoded = events.map((event) => encodeEvent(event, options.metadata));
     const expected = options.expected === undefined ? undefined : BigInt(options.expected);
-    return this.withCall(options, (call) => appendEvents(call, String(stream), encoded, expected));
+    return this.withCall(options, (call) =>
+      appendEvents(call, toStreamId(stream), encoded, expected),
+    );
   }
 
   /** Returns the remaining events of a stream, or of a range. */
   async read(stream: string, options: ReadOptions = {}): Promise<Event<E>[]> {
-    const id = String(stream);
+    const id = toStreamId(stream);
     const { rows } = await this.withCall(options, (call) => readHistory(call, id, options));
     return decodeEvents(rows, this.parser, id);
   }
@@ -144,6 +153,7 @@ export class Store<E extends NewEvent = NewEvent> {
     decision: Decision<E, unknown>,
     options: ExecuteOptions = {},
   ): Promise<Outcome<unknown>> {
+    checkHandler("a decision", decision);
     const { key, fingerprint, metadata } = options;
     if (key === undefined && fingerprint !== undefined) {
       throw new TypeError("the option fingerprint needs a key");
@@ -151,13 +161,13 @@ export class Store<E extends NewEvent = NewEvent> {
     const requestKey = key === undefined ? undefined : new RequestKey(key, fingerprint);
     return this.withCall(options, (call) => {
       const context = { call, parser: this.parser, metadata, histories: new Map() };
-      return runDecision(context, decision, requestKey);
+      return runDecision(context, this.channel.queues, decision, requestKey);
     });
   }
 
   /** Permanently erases a stream's contents and snapshots. Returns the number of events. */
   async erase(stream: string, options: CallOptions = {}): Promise<number> {
-    const command = ["EERASE", String(stream), "-", "+", "EVENT_ID", newEventId()];
+    const command = ["EERASE", toStreamId(stream), "-", "+", "EVENT_ID", newEventId()];
     const reply = await this.withCall(options, (call) => call.write(command));
     return Number(field(reply, "events"));
   }
@@ -174,6 +184,40 @@ export class Store<E extends NewEvent = NewEvent> {
     } finally {
       stop.unlink();
     }
+  }
+
+  /**
+   * Builds a read model in SQLite, until the signal aborts or the store closes. Each event is
+   * applied once, however many instances run. The handlers must be synchronous.
+   */
+  project<Db extends SqliteDatabase>(
+    name: string,
+    db: Db,
+    options: ProjectOptions<E, Db>,
+  ): Promise<void>;
+  /** Builds a read model in PostgreSQL. The handlers receive a client of the pool. */
+  project<Client extends PostgresClient = PostgresClient>(
+    name: string,
+    db: PostgresPool,
+    options: ProjectOptions<E, Client>,
+  ): Promise<void>;
+  async project(name: string, db: Database, options: ProjectOptions<E, never>): Promise<void> {
+    return this.runConsumer(options.signal, ({ signal }) =>
+      new Projection(this.newPoller<NewEvent>(), name, db, options, signal).run(),
+    );
+  }
+
+  /**
+   * Waits until a read model shows the outcome of `execute`, or throws `ReadModelTimeoutError`. The
+   * projection can run in another process.
+   */
+  waitFor(
+    name: string,
+    db: Database,
+    outcome: Partial<Position>,
+    options: WaitOptions = {},
+  ): Promise<void> {
+    return waitForReadModel(name, db, outcome, options);
   }
 
   /**
@@ -202,9 +246,11 @@ export class Store<E extends NewEvent = NewEvent> {
     options: WorkOptions = {},
   ): Promise<void> {
     if (typeof nameOrHandler === "function") {
+      checkHandler("a handler", nameOrHandler);
       return this.runWorker(group, nameOrHandler, handlerOrOptions as WorkOptions | undefined);
     }
     if (typeof handlerOrOptions !== "function") throw new TypeError("work needs a handler");
+    checkHandler("a handler", handlerOrOptions);
     // Such a handler can have an optional second parameter of its own.
     const withoutSignal = (event: Event<E>) =>
       (handlerOrOptions as (event: Event<E>) => unknown)(event);
@@ -213,12 +259,12 @@ export class Store<E extends NewEvent = NewEvent> {
   }
 
   /**
-   * Stops all followers and workers, waits for the running handlers, cancels the remaining calls,
+   * Stops all consumers, waits for the running handlers, cancels the remaining calls,
    * and closes the connections. A handler must therefore not await this method.
    */
   async close(): Promise<void> {
     this.closing.abort();
-    await Promise.allSettled(this.runningWorkers);
+    await Promise.allSettled(this.runningConsumers);
     this.isClosed = true;
     for (const call of this.runningCalls) call.end(new Error("the store was closed"));
     if (this.ownsChannel) this.channel.disconnect();
@@ -230,15 +276,24 @@ export class Store<E extends NewEvent = NewEvent> {
     handler: Handler<E>,
     options: WorkOptions = {},
   ): Promise<void> {
+    return this.runConsumer(options.signal, (stop) =>
+      new Worker(this.newPoller(), String(group), handler, options, stop).run(),
+    );
+  }
+
+  /** Runs a consumer that `close` stops and awaits. */
+  private async runConsumer(
+    signal: AbortSignal | undefined,
+    run: (stop: AbortController) => Promise<void>,
+  ): Promise<void> {
     this.checkOpen();
-    const worker = new Worker(this.newPoller(), String(group), handler, options);
-    const stop = new LinkedController(this.closing.signal, options.signal);
-    const running = worker.run(stop.signal);
-    this.runningWorkers.add(running);
+    const stop = new LinkedController(this.closing.signal, signal);
+    const running = new Promise<void>((resolve) => resolve(run(stop)));
+    this.runningConsumers.add(running);
     try {
       await running;
     } finally {
-      this.runningWorkers.delete(running);
+      this.runningConsumers.delete(running);
       stop.unlink();
     }
   }
@@ -258,7 +313,7 @@ export class Store<E extends NewEvent = NewEvent> {
     }
   }
 
-  private newPoller(): Poller<E> {
+  private newPoller<T extends NewEvent = E>(): Poller<T> {
     return new Poller(this.channel.endpoints, this.parser);
   }
 

@@ -1,9 +1,11 @@
+import { toStreamId } from "./arguments.js";
 import { Batch } from "./batch.js";
 import type { Call } from "./call.js";
 import { SierraError, TrimmedError } from "./errors.js";
 import { decodeEvents, type Event, type NewEvent, parseAhead } from "./events.js";
 import { type History, type Range, readHistory, readVersions } from "./history.js";
 import type { Parser } from "./json.js";
+import { TrackedPromise } from "./tracked-promise.js";
 
 export interface TransactionReadOptions extends Range {
   /** Returns the remaining events instead of throwing `TrimmedError`. */
@@ -14,13 +16,19 @@ export interface TransactionReadOptions extends Range {
 export interface Transaction<E extends NewEvent = NewEvent> {
   /**
    * Returns the stored events, without this attempt's appends. The decision runs again if the
-   * stream changes. Concurrent reads, as in `Promise.all`, share one round trip.
+   * stream changes. Concurrent reads, as in `Promise.all`, share one round trip. The decision
+   * fails unless it awaits each read.
    */
   read(stream: string, options?: TransactionReadOptions): Promise<Event<E>[]>;
   /** Appends events when the decision returns. */
   append(stream: string, ...events: (E & NewEvent)[]): void;
-  /** Makes the server append an event later, unless the stream gets another event first. */
-  setDeadline(stream: string, afterMs: number, event: E & NewEvent): void;
+  /**
+   * Makes the server append an event at a time, or after a number of milliseconds, unless the
+   * stream gets another event first.
+   */
+  setDeadline(stream: string, due: number | Date, event: E & NewEvent): void;
+  /** Cancels the stream's deadline, if it has one. */
+  cancelDeadline(stream: string): void;
 }
 
 /** What the attempts of one decision share. */
@@ -36,6 +44,7 @@ export class Attempt<E extends NewEvent> implements Transaction<E> {
   readonly batch: Batch;
   private readonly reads = new Map<string, Promise<History>>();
   private readonly observed: { stream: string; version: bigint }[] = [];
+  private readonly promises: { stream: string; events: TrackedPromise<unknown> }[] = [];
   private isFinished = false;
 
   constructor(private readonly context: DecisionContext) {
@@ -43,23 +52,38 @@ export class Attempt<E extends NewEvent> implements Transaction<E> {
   }
 
   read(stream: string, options: TransactionReadOptions = {}): Promise<Event<E>[]> {
-    const events = this.readEvents(String(stream), options);
-    events.catch(() => {}); // a decision may start a read, and return without needing it
+    const events = new TrackedPromise(this.readEvents(toStreamId(stream), options));
+    this.promises.push({ stream, events });
     return events;
   }
 
   append(stream: string, ...events: NewEvent[]): void {
     this.checkRunning();
-    this.batch.append(String(stream), events);
+    this.batch.append(toStreamId(stream), events);
   }
 
-  setDeadline(stream: string, afterMs: number, event: NewEvent): void {
+  setDeadline(stream: string, due: number | Date, event: NewEvent): void {
     this.checkRunning();
-    this.batch.setDeadline(String(stream), afterMs, event);
+    this.batch.setDeadline(toStreamId(stream), due, event);
   }
 
+  cancelDeadline(stream: string): void {
+    this.checkRunning();
+    this.batch.cancelDeadline(toStreamId(stream));
+  }
+
+  /** Ends an attempt that has returned. Throws if the decision has not waited for a read. */
   finish(): void {
     this.isFinished = true;
+    const read = this.promises.find(({ events }) => !events.isAwaited || !events.isSettled);
+    if (read) throw notAwaited(read.stream);
+  }
+
+  /** Ends an attempt that has thrown, which can leave the other reads of a `Promise.all` running. */
+  fail(cause: unknown): void {
+    this.isFinished = true;
+    const read = this.promises.find(({ events }) => !events.isAwaited);
+    if (read && !(cause instanceof SierraError)) throw notAwaited(read.stream, { cause });
   }
 
   /** Returns whether all reads show the same instant, which otherwise the commit checks. */
@@ -112,4 +136,11 @@ export class Attempt<E extends NewEvent> implements Transaction<E> {
       );
     }
   }
+}
+
+function notAwaited(stream: string, options?: ErrorOptions): SierraError {
+  return new SierraError(
+    `INVALIDARG the decision has not awaited its read of ${stream}, so nothing was stored`,
+    options,
+  );
 }

@@ -2,80 +2,174 @@ import { setMaxListeners } from "node:events";
 import { checkCount, checkTimeout } from "./arguments.js";
 import { Call } from "./call.js";
 import type { Connection } from "./connection.js";
-import { Dispatcher, type DispatchOptions, type Handler } from "./dispatcher.js";
-import { RetryTimeoutError } from "./errors.js";
+import { Dispatcher } from "./dispatcher.js";
+import { hasCode, RetryTimeoutError } from "./errors.js";
 import type { NewEvent } from "./events.js";
 import type { Page, Poller } from "./feed.js";
-import { Member, type MemberOptions, type Settlement } from "./member.js";
-import { onAbort } from "./signals.js";
+import { Group } from "./group.js";
+import { type Delivery, type Handler, type HandlerOptions, Handlers } from "./handlers.js";
+import { type Hold, HoldUnsupported, MAX_HOLDS, Member, type MemberOptions } from "./member.js";
+import type { Rejection } from "./rejections.js";
+import { Shortcut } from "./shortcut.js";
+import { abortAfter } from "./signals.js";
 
 const MIN_PAGE_SIZE = 100;
 const EXTENSION_INTERVAL_MS = 1000;
 const EXTENSION_MS = 30_000;
 /** How long a stopping worker waits for its poll, whose page it must release. */
 const POLL_GRACE_MS = 2000;
+const DEFAULT_GRACE_MS = 10_000;
+/** How long a stopping worker polls for the events whose handlers have outlasted their page. */
+const SETTLE_TIMEOUT_MS = 5000;
 const LEAVE_TIMEOUT_MS = 2500;
 const LEAVE_ATTEMPTS = 2;
 
-export interface WorkOptions extends MemberOptions, DispatchOptions {}
+export interface WorkOptions extends MemberOptions, HandlerOptions {
+  /** How long after a stop the signal of running handlers aborts. The default is 10,000. */
+  graceMs?: number;
+}
 
-/** Runs a member of a consumer group. Each poll settles the previous page. */
+/**
+ * Runs a member of a consumer group. Each poll settles the previous page. If a handler outlasts
+ * its page, the worker releases the event and holds its stream. Once the handler has returned, the
+ * group delivers the event again, and that page reports the handler's result.
+ */
 export class Worker<E extends NewEvent> {
   private readonly member: Member;
-  private settlement?: Settlement;
+  private readonly group: Group;
+  private readonly handlers: Handlers<E>;
+  private readonly holding = new Shortcut();
+  private readonly cancel = new AbortController();
+  /** The dispatcher of the page that `settlement` reports. */
+  private dispatcher: Dispatcher<E>;
+  private settlement?: { token: string; rejections: (Delivery<E> & Rejection)[] };
+  private isSuperseded = false;
 
   constructor(
     private readonly poller: Poller<E>,
     group: string,
-    private readonly handler: Handler<E>,
+    handler: Handler<E>,
     private readonly options: WorkOptions,
+    private readonly stop: AbortController,
   ) {
     checkCount("concurrency", options.concurrency);
     checkTimeout("timeoutMs", options.timeoutMs);
+    checkTimeout("graceMs", options.graceMs, 0);
+    setMaxListeners(0, this.cancel.signal); // concurrent handlers share the signal
     this.member = new Member(group, options);
+    this.group = new Group(group, poller.channel, options.filterVersion ?? 0, stop.signal);
+    this.handlers = new Handlers(handler, options, stop.signal, this.cancel.signal);
+    this.dispatcher = new Dispatcher([], this.handlers, stop.signal);
   }
 
-  async run(stop: AbortSignal): Promise<void> {
-    if (stop.aborted) return;
-    setMaxListeners(0, stop); // concurrent handlers share the signal
+  async run(): Promise<void> {
+    const { signal } = this.stop;
+    if (signal.aborted) return;
+    const unsubscribe = abortAfter(signal, this.options.graceMs ?? DEFAULT_GRACE_MS, this.cancel);
     try {
-      while (!stop.aborted) {
-        const page = await this.poll(stop);
-        if (page) this.settlement = await this.handle(page, stop);
-      }
+      await this.work();
     } finally {
-      await this.leave();
+      this.stop.abort();
+      await this.dispatch();
+      unsubscribe();
+      this.cancel.abort(signal.reason); // ends any work that handlers have left in the background
+      await this.settleResults();
+      // A poll with LEAVE could roll the filter back.
+      if (!this.isSuperseded) await this.leave();
+      this.poller.disconnect();
     }
   }
 
-  private async poll(stop: AbortSignal): Promise<Page<E> | undefined> {
-    const count = Math.max(MIN_PAGE_SIZE, this.options.concurrency ?? 1);
-    const grace = new AbortController();
-    const unsubscribe = onAbort(stop, () => setTimeout(() => grace.abort(), POLL_GRACE_MS).unref());
+  private async work(): Promise<void> {
+    const { signal } = this.stop;
+    const pollLimit = new AbortController();
+    const unsubscribe = abortAfter(signal, POLL_GRACE_MS, pollLimit);
+    let isIdle = true;
+    let uncheckedLimit = this.options.maxDeliveries;
     try {
-      return await this.poller.poll(grace.signal, (connection) =>
-        this.member.poll(connection, count, this.settlement),
-      );
+      while (!signal.aborted) {
+        // The lookup can take seconds, during which nothing would extend a page.
+        if (isIdle && uncheckedLimit !== undefined) {
+          if (await this.group.checkDeliveryLimit(Number(uncheckedLimit)))
+            uncheckedLimit = undefined;
+        }
+        const page = await this.poll([...this.handlers.running.values()], pollLimit.signal);
+        if (this.isSuperseded) {
+          await this.group.awaitRollback();
+          continue;
+        }
+        isIdle = page?.events.length === 0;
+        await this.dispatch(page);
+      }
     } finally {
       unsubscribe();
     }
   }
 
-  private async handle(page: Page<E>, stop: AbortSignal): Promise<Settlement> {
-    const dispatcher = new Dispatcher(page.events, this.handler, this.options, stop);
+  /** Fetches and settles the events whose handlers have returned after their page was settled. */
+  private async settleResults(): Promise<void> {
+    const limit = AbortSignal.timeout(SETTLE_TIMEOUT_MS);
+    // Without holds, the events that this worker keeps releasing could fill every page.
+    const holds = new Map<string, Hold>();
+    try {
+      while (!limit.aborted && !this.isSuperseded) {
+        const unsettled = this.handlers.unsettledStreams();
+        if (unsettled.size === 0) return;
+        for (const rejection of this.settlement?.rejections ?? []) {
+          const { streamKey } = rejection;
+          if (!unsettled.has(streamKey) && holds.size < MAX_HOLDS) holds.set(streamKey, rejection);
+        }
+        if (!this.holding.isAvailable) holds.clear();
+        await this.dispatch(await this.poll([...holds.values()], limit));
+      }
+    } catch (error) {
+      console.warn(
+        "sierradb: cannot acknowledge events, which the group will repeat:",
+        String(error),
+      );
+    }
+  }
+
+  /** Returns undefined at the limit, if the holds are unsupported, or if the worker is superseded. */
+  private async poll(holds: readonly Hold[], limit: AbortSignal): Promise<Page<E> | undefined> {
+    const count = Math.max(MIN_PAGE_SIZE, this.options.concurrency ?? 1);
+    this.isSuperseded = false;
+    try {
+      return await this.poller.poll(limit, (connection) =>
+        this.member.poll(connection, count, holds, this.settlement),
+      );
+    } catch (error) {
+      if (error instanceof HoldUnsupported) {
+        this.holding.suspend();
+      } else if (this.group.hasSuperseded(error)) {
+        this.isSuperseded = true;
+        this.dispatcher.abandon();
+      } else {
+        throw error;
+      }
+      return undefined;
+    }
+  }
+
+  /** Handles a new page, or continues the current one, and extends the page meanwhile. */
+  private async dispatch(page?: Page<E>): Promise<void> {
+    if (page) {
+      this.handlers.onPage();
+      this.dispatcher = new Dispatcher(page.events, this.handlers, this.stop.signal);
+    }
+    const { dispatcher } = this;
+    const token = page?.token ?? this.settlement?.token;
     let extension: Call | undefined;
     const timer = setInterval(async () => {
-      if (dispatcher.isOverdue) {
-        extension?.end();
-      } else if (!extension) {
-        // The idle connection of the polls is open, whereas a new login could take too long.
-        extension = new Call(this.poller.channel, EXTENSION_MS);
-        await this.extend(extension, dispatcher);
-        extension = undefined;
-      }
+      if (extension || this.isSuperseded) return;
+      // The idle connection of the polls is open, whereas a new login could take too long.
+      extension = new Call(this.poller.channel, EXTENSION_MS);
+      await this.extend(extension, dispatcher);
+      extension = undefined;
     }, EXTENSION_INTERVAL_MS);
     try {
-      return { token: page.token, rejections: await dispatcher.run() };
+      const rejections = await dispatcher.run(this.holding.isAvailable);
+      if (token !== undefined) this.settlement = { token, rejections };
     } finally {
       clearInterval(timer);
       extension?.end();
@@ -100,7 +194,12 @@ export class Worker<E extends NewEvent> {
   }
 
   private async leave(): Promise<void> {
-    const send = (connection: Connection) => this.member.leave(connection, this.settlement);
+    const send = (connection: Connection) =>
+      this.member.leave(connection, this.settlement).catch((error: unknown) => {
+        if (!this.settlement || !hasCode(error, "INVALIDARG", "READERR")) throw error;
+        console.warn("sierradb: leaving the group without settling the last page:", error.message);
+        return this.member.leave(connection);
+      });
     let cause = "no node has answered";
     try {
       for (let attempt = 0; attempt < LEAVE_ATTEMPTS; attempt++) {
@@ -108,8 +207,6 @@ export class Worker<E extends NewEvent> {
       }
     } catch (error) {
       cause = String(error);
-    } finally {
-      this.poller.disconnect();
     }
     if (this.settlement) {
       console.warn("sierradb: cannot leave the group, which may repeat the last page:", cause);

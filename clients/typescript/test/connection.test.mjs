@@ -13,6 +13,7 @@ import {
   row,
   setUp,
   SILENCE,
+  stopClock,
   until,
 } from "./fake-node.mjs";
 
@@ -102,6 +103,29 @@ describe("failover", () => {
     assert.equal(first.received("EAPPEND").length, 1);
   });
 
+  for (const [command, call] of Object.entries({
+    ESVER: (store, signal) => store.read("a", { signal }),
+    EAPPEND: (store, signal) => store.append("a", EVENTS, { signal }),
+    EFEED: (store, signal) => store.follow("", { signal }).next(),
+  })) {
+    test(`callers that give up on ${command} early do not hide a silent node`, async (t) => {
+      const advance = stopClock(t);
+      let cancel;
+      const { second, store } = await connectToBoth(t, {
+        [command]() {
+          advance(900);
+          cancel.abort();
+          return SILENCE;
+        },
+      });
+      for (let i = 0; i < 5; i++) {
+        cancel = new AbortController();
+        await call(store, cancel.signal).catch(() => {});
+      }
+      assert.notDeepEqual(second.received(command), []);
+    });
+  }
+
   test("a node that keeps lagging is left", async (t) => {
     const { second, store } = await connectToBoth(t, { ESVER: () => 0 });
     second.rows = [row(0)];
@@ -146,6 +170,32 @@ test("a cancelled write is never sent later", async (t) => {
     node.received("EAPPEND").map(([, stream]) => stream),
     ["concurrent"],
   );
+});
+
+for (const waitedMs of [0, 2000]) {
+  test(`a write that is cancelled after ${waitedMs} ms disturbs no other call`, async (t) => {
+    const advance = stopClock(t);
+    const cancel = new AbortController();
+    const { store, node, warnings } = await setUp(t, {
+      EAPPEND() {
+        advance(waitedMs);
+        cancel.abort();
+      },
+    });
+    const cancelled = store.append("a", EVENTS, { signal: cancel.signal });
+    await Promise.all([
+      assert.rejects(cancelled, { outcomeUnknown: true }),
+      store.append("b", EVENTS),
+    ]);
+    assert.equal(node.received("EAPPEND").length, 2);
+    assert.equal(warnings.callCount(), 0);
+  });
+}
+
+test("a burst of calls opens one connection", async (t) => {
+  const { store, node } = await setUp(t, { ESVER: inTurn(DISCONNECT) });
+  await Promise.all(Array.from({ length: 100 }, () => store.read("a")));
+  assert.equal(node.received("COMMAND").length, 1);
 });
 
 test("a blocked poll delays no request, and close ends both", async (t) => {

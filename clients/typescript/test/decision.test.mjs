@@ -142,11 +142,51 @@ test("a refusal that rests on reads of different instants is decided again", asy
 
 test("a finished transaction rejects all use", async (t) => {
   const { store } = await setUp(t);
-  const { tx, unawaited } = await store.decide((tx) => ({ tx, unawaited: tx.read("a") }));
+  let tx, unawaited;
+  const decision = (transaction) => {
+    tx = transaction;
+    unawaited = tx.read("a");
+  };
+  await assert.rejects(store.decide(decision), /not awaited/);
+  assert.throws(() => tx.cancelDeadline("a"), /finished/);
   assert.throws(() => tx.append("a", ADDED), /finished/);
   assert.throws(() => tx.setDeadline("a", 1, ADDED), /finished/);
   await assert.rejects(tx.read("a"), /finished/);
   await assert.rejects(unawaited, /finished/);
+});
+
+test("a decision that does not await a read fails, and stores no receipt", async (t) => {
+  const { store, node } = await setUp(t);
+  const exists = async (tx) => (await tx.read("a")).length > 0;
+  for (const decision of [
+    (tx) => Boolean(tx.read("a")),
+    (tx) => assert(!tx.read("a"), "the order exists"),
+    async (tx) => [tx.read("a").length > 0, await tx.read("b")],
+    async (tx) => Boolean(exists(tx).catch(() => {})),
+  ]) {
+    await assert.rejects(store.execute(decision, { key: "request" }), /not awaited its read of a/);
+  }
+  assert.deepEqual(node.received("EAPPEND"), []);
+
+  const refuses = (tx) => Promise.all([exists(tx), Promise.reject(new Error("refused"))]);
+  await assert.rejects(store.decide(refuses), /refused/);
+});
+
+test("an unusable argument fails where it is passed", async (t) => {
+  const { store } = await setUp(t);
+  await store.decide((tx) => {
+    for (const due of [undefined, null, NaN, "", "30s", {}, Infinity, new Date(NaN)]) {
+      assert.throws(() => tx.setDeadline("a", due, ADDED));
+    }
+    for (const stream of [undefined, {}, Promise.resolve("a")]) {
+      assert.throws(() => tx.append(stream, ADDED), /stream id/);
+    }
+    tx.setDeadline(17, "500", ADDED);
+  });
+  await assert.rejects(
+    store.decide(function* () {}),
+    /generator/,
+  );
 });
 
 test("a misplaced key or fingerprint is refused", async (t) => {
@@ -156,11 +196,31 @@ test("a misplaced key or fingerprint is refused", async (t) => {
 });
 
 describe("values", () => {
+  class Money {
+    #cents;
+
+    constructor(cents) {
+      this.#cents = cents;
+    }
+
+    get cents() {
+      return this.#cents;
+    }
+  }
+
+  test("an object without fields is stored", async (t) => {
+    const { store, node } = await setUp(t);
+    await store.append("a", [{ ...ADDED, data: [new (class {})(), Object.create(null)] }]);
+    assert.equal(node.received("EAPPEND")[0].at(-1), "[{},{}]");
+  });
+
   test("a value that JSON would lose is refused", async (t) => {
     const { store, node } = await setUp(t);
     for (const value of [
       NaN,
       -Infinity,
+      new Money(77),
+      new (class extends Money {})(77),
       new Map(),
       new Set(),
       new URLSearchParams("a=1"),

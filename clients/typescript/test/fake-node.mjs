@@ -24,6 +24,21 @@ export async function until(condition) {
   while (!condition()) await nextTurn();
 }
 
+/** Replaces `performance.now`, and returns a function that advances the clock. */
+export function stopClock(t) {
+  let now = performance.now();
+  performance.now = () => now;
+  t.after(() => delete performance.now);
+  return (ms) => (now += ms);
+}
+
+/** Returns a promise with the method `open`, which resolves it. */
+export function gate() {
+  let open;
+  const opened = new Promise((resolve) => (open = resolve));
+  return Object.assign(opened, { open });
+}
+
 /** Starts a node and connects a store. `script` maps command names to functions that reply. */
 export async function setUp(t, script, options) {
   const warnings = t.mock.method(console, "warn", () => {}).mock;

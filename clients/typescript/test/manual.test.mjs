@@ -7,11 +7,12 @@ import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
 import ts from "typescript";
+import { sqlite } from "./databases.mjs";
 
 const url = process.env.STORE_URL?.split(",")[0];
-const options = { skip: !url && "STORE_URL is not set", timeout: 120_000 };
+const options = { skip: url ? sqlite.skip : "STORE_URL is not set", timeout: 120_000 };
 
-test("the program of the manual decides, follows and works", options, async (t) => {
+test("the program of the manual decides, projects and works", options, async (t) => {
   const id = randomUUID(); // other tests share the server
   const withUniqueNames = (text) => text.replace(/order-|OrderPaid|receipts/g, (name) => id + name);
   const source = readFileSync("orders.mts", "utf8").replace("redis://127.0.0.1:9090", url);
@@ -28,7 +29,8 @@ test("the program of the manual decides, follows and works", options, async (t) 
     if (line.startsWith("receipt")) child.kill("SIGINT");
   }
 
-  const expected = 'paid\nthe order is not open\n{"order-17":"OrderPaid"}\nreceipt for order-17';
+  const expected =
+    'paid\nthe order is not open\n[{"id":"order-17","status":"OrderPaid"}]\nreceipt for order-17';
   assert.equal(lines.join("\n"), withUniqueNames(expected));
   assert.deepEqual(await exit, [0, null]);
 });

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createClient } from "redis";
 import { KeyReusedError, Store, TrimmedError } from "sierradb";
 import { Connection } from "../dist/connection.js";
+import { gate } from "./fake-node.mjs";
 
 const urls = process.env.STORE_URL?.split(",");
 const ADDED = { name: "Added" };
@@ -52,6 +53,9 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
       [{ trace: 1 }, "own"],
     );
     const [receipt] = await store.read(key);
+    for (const { partition, sequence } of outcomes) {
+      assert.deepEqual([partition, sequence], [receipt.partition, receipt.sequence]);
+    }
     const fingerprint = createHash("sha256").update("客户").digest("hex");
     assert.deepEqual(receipt.data, { fingerprint, result, versions: { [stream]: 1, [log]: 1 } });
     await assert.rejects(store.execute(decision, { key, fingerprint: "other" }), KeyReusedError);
@@ -178,7 +182,75 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     }
   });
 
-  test("only a new group takes the options, and the next worker gets the unbegun events", async () => {
+  test("an outcome has the position of its last event, and compares as in 0.8.0", async () => {
+    const outcome = await store.execute(async (tx) => {
+      tx.append(stream, ADDED, ADDED);
+      return (await tx.read(stream)).length;
+    });
+    const [, last] = await store.read(stream);
+    assert.deepEqual([outcome.partition, outcome.sequence], [last.partition, last.sequence]);
+    assert.deepEqual(outcome, { result: 0, versions: { [stream]: 1n }, repeated: false });
+  });
+
+  test("a burst of decisions on two streams, in either order, takes turns", async () => {
+    let runs = 0;
+    const streams = [stream, `other-${stream}`];
+    async function sell(tx, order) {
+      runs++;
+      for (const each of order) {
+        await tx.read(each, { last: 1 });
+        tx.append(each, ADDED);
+      }
+    }
+    const orders = Array.from({ length: 100 }, (_, i) => (i % 2 ? streams : streams.toReversed()));
+    await Promise.all(orders.map((order) => store.decide((tx) => sell(tx, order))));
+    assert.equal((await store.read(stream)).length, 100);
+    assert(runs < 400, `${runs} runs`);
+  });
+
+  test("a deadline takes a time, and can be cancelled", async () => {
+    const due = new Date(Date.now() + 3_600_000);
+    const isPending = async () =>
+      JSON.stringify(await send("ELATERS", "PREFIX", stream)).includes(due.getTime());
+    const outcome = await store.execute((tx) => tx.setDeadline(stream, due, ADDED));
+    assert.equal(outcome.sequence, undefined);
+    assert(await isPending());
+    await store.decide((tx) => tx.cancelDeadline(stream));
+    assert(!(await isPending()));
+  });
+
+  test("a follower can start at the latest event", async () => {
+    await fill(1);
+    for await (const { events } of store.follow("", { prefixes: [stream], start: "latest" })) {
+      if (events.length > 0) return assert.equal(events[0].version, 1n);
+      await fill(1);
+    }
+  });
+
+  test("other streams continue beside a hanging handler, and a stop repeats nothing", async (t) => {
+    const syntax = JSON.stringify(await send("COMMAND", "DOCS", "EFEED"));
+    if (!syntax.includes("HOLD")) return t.skip("the server is older than 0.9.0");
+    const [group, hang, handled] = [randomUUID(), gate(), []];
+    async function handle({ name }, stop) {
+      if (name === "Hangs") {
+        await store.append(`${stream}-other`, [ADDED]);
+        await hang;
+      } else {
+        stop.abort();
+        hang.open();
+      }
+      handled.push(name);
+    }
+    await store.append(stream, [{ name: "Hangs" }, { name: "Follows" }]);
+    for (const stop of [new AbortController(), new AbortController()]) {
+      const options = { prefixes: [stream], concurrency: 2, signal: stop.signal };
+      await store.work(group, (event) => handle(event, stop), options);
+    }
+    assert.deepEqual(handled, ["Added", "Hangs", "Follows"]);
+  });
+
+  test("only a new group takes the options, and the next worker gets the unbegun events", async (t) => {
+    const warnings = t.mock.method(console, "warn", () => {}).mock;
     const name = randomUUID();
     const group = async () => (await send("ESUBS", "GROUPS")).find((each) => each.group === name);
     const handled = [];
@@ -198,5 +270,7 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     await handleOne({ start: new Date(0), maxDeliveries: 7 });
     assert.deepEqual(versionsOf(handled), [1, 2]);
     assert.equal((await group()).max_deliveries, 3);
+    const commands = warnings.calls.flatMap((call) => /EGROUP.*/.exec(call.arguments) ?? []);
+    assert.deepEqual(commands, [`EGROUP ${name} MAXDELIVERIES 7 BACKOFF 1000`]);
   });
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import net from "node:net";
 import { test } from "node:test";
-import { createServer } from "node:tls";
+import nodeTls, { createServer } from "node:tls";
 import { Store } from "sierradb";
 import { FakeNode, setUp } from "./fake-node.mjs";
 
@@ -31,6 +31,23 @@ for (const [host, tls, expected] of [
     assert.deepEqual(names, expected);
   });
 }
+
+test("all connections share one TLS context", async (t) => {
+  t.mock.method(console, "warn", () => {});
+  const contexts = t.mock.method(nodeTls, "createSecureContext").mock;
+  const cancel = new AbortController();
+  let connections = 0;
+  const server = net.createServer((socket) => {
+    socket.destroy();
+    if (++connections === 3) cancel.abort();
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.after(() => server.close());
+
+  const url = `rediss://127.0.0.1:${server.address().port}`;
+  await assert.rejects(Store.connect([url, url], { signal: cancel.signal }), { code: "TIMEOUT" });
+  assert.equal(contexts.callCount(), 1);
+});
 
 test("a host that accepts no connection is left after two seconds", async (t) => {
   const first = await FakeNode.start(t);

@@ -1,4 +1,6 @@
 // Compiled by run-all, but never run.
+import type { DatabaseSync } from "node:sqlite";
+import type { Client, Pool, PoolClient } from "pg";
 import type { Event, Store, Transaction } from "sierradb";
 
 type Order = { name: "Placed"; data: { total: number } } | { name: "Paid"; data: string };
@@ -21,4 +23,20 @@ export async function handlers(store: Store<Order>): Promise<void> {
   await store.work("group", "member", (event) => event.name === "Placed" && event.data.total);
   await store.work("group", "member", (_, signal) => signal.aborted, { timeoutMs: 1 });
   await store.work("group", (_, signal) => signal.aborted);
+}
+
+export async function readModels(
+  store: Store<Order>,
+  db: DatabaseSync,
+  pool: Pool,
+  client: Client,
+) {
+  await store.project("orders", db, {
+    handler: (db, event) => event.name === "Placed" && db.prepare("").run(event.data.total),
+    onDeletion: (db, { data }) => db.prepare("").run(data.stream),
+  });
+  await store.project("orders", pool, { handler: (db: PoolClient) => db.query({ text: "" }) });
+  await store.waitFor("orders", pool, await store.execute(() => {}));
+  // @ts-expect-error: a client cannot reconnect
+  await store.project("orders", client, { handler: () => {} });
 }

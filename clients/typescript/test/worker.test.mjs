@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Delay, Park } from "sierradb";
-import { inTurn, row, setUp, until } from "./fake-node.mjs";
+import { gate, inTurn, row, setUp, until } from "./fake-node.mjs";
 
 /** Returns a page with one event for each letter, which names the event's stream. */
 function pageOf(streams) {
@@ -81,20 +81,21 @@ for (const refusal of ["INVALIDARG unexpected 'RELEASE'", "TRYAGAIN RELEASE need
   });
 }
 
-test("a timeout aborts the handler and ends the extensions, but awaits the handler", async (t) => {
+test("a timeout aborts the handler but extends the page until the handler returns", async (t) => {
   const fixture = await setUp(t, { EFEED: inTurn(pageOf("a")) });
   t.mock.timers.enable({ apis: ["setInterval"] });
   let early;
   async function handler(_, signal) {
     t.mock.timers.tick(1000);
     await Promise.all([once(signal, "abort"), fixture.store.read("a")]);
+    await nextTurn();
     t.mock.timers.tick(5000);
     await fixture.store.read("a"); // follows any extension on the same connection
     early = settlements(fixture.node);
   }
   assert.match(await settle(fixture, handler, { timeoutMs: 1 }), /^REJECT 0 0 TimeoutError.* ms$/);
   assert.deepEqual(early, []);
-  assert.equal(fixture.node.received("EGROUP").length, 1);
+  assert.equal(fixture.node.received("EGROUP").length, 2);
 });
 
 test("a synchronous handler can time out", async (t) => {
@@ -117,14 +118,107 @@ test("a removed member abandons its page", async (t) => {
 
 test("close lets a running handler use the store, and charges no interruption", async (t) => {
   const { store, node } = await setUp(t, { EFEED: inTurn(pageOf("a")) });
-  await store.work("group", async (_, signal) => {
-    void store.close();
-    await nextTurn();
-    await store.append("b", [{ name: "Added" }]);
-    signal.throwIfAborted();
-  });
+  await store.work(
+    "group",
+    async (_, signal) => {
+      void store.close();
+      await nextTurn();
+      await store.append("b", [{ name: "Added" }]);
+      if (!signal.aborted) await once(signal, "abort");
+      signal.throwIfAborted();
+    },
+    { graceMs: 0 },
+  );
   assert.equal(node.received("EAPPEND").length, 1);
   assert.match(settlements(node)[0], /RELEASE$/);
+});
+
+test("a handler that returns within the grace period is acknowledged", async (t) => {
+  const { store, node } = await setUp(t, { EFEED: inTurn(pageOf("a")) });
+  await store.work("group", async (_, signal) => {
+    void store.close();
+    await store.append("b", [{ name: "Added" }], { signal });
+  });
+  assert.deepEqual(settlements(node), [""]);
+});
+
+test("Delay refuses an unusable duration", () => {
+  for (const after of [undefined, null, NaN, "rate limit", new Date(), { seconds: 30 }]) {
+    assert.throws(() => new Delay(after, "later"), TypeError);
+  }
+  assert.equal(new Delay("30", "later").afterMs, 30);
+});
+
+/** Starts a worker whose handler waits for `hang` at the stream a. Functions in `polls` reply. */
+async function startHanging(t, polls) {
+  const hang = gate();
+  const replies = [() => pageOf("aab"), ...polls];
+  const { store, node } = await setUp(t, { EFEED: () => replies.shift()?.({ hang, store }) });
+  const begun = [];
+  async function handler({ stream, version }) {
+    begun.push(`${stream}${version}`);
+    const error = stream === "a" && (await hang);
+    if (error) throw error;
+  }
+  return { store, node, begun, working: store.work("group", handler, { concurrency: 2 }) };
+}
+
+const HELD = "REJECT 0 0  RELEASE HOLD 0 a";
+
+test("a hanging handler holds only its stream, and a later page reports its result", async (t) => {
+  const { node, begun, working } = await startHanging(t, [
+    () => pageOf("aac"), // as after a failover, which can lose the release
+    ({ hang }) => hang.open(new Error("late")),
+    () => pageOf("aa"),
+    ({ store }) => void store.close(),
+  ]);
+  await working;
+  assert.deepEqual(begun, ["a0", "b2", "c2"]);
+  assert.deepEqual(settlements(node), [HELD, HELD, "REJECT 0 0 Error: late"]);
+});
+
+test("a stopping worker fetches a held event to acknowledge it", async (t) => {
+  const { node, begun, working } = await startHanging(t, [
+    ({ hang, store }) => {
+      void store.close();
+      hang.open();
+    },
+    () => pageOf("aa"),
+  ]);
+  await working;
+  assert.deepEqual(begun, ["a0", "b2"]);
+  assert.deepEqual(settlements(node), [HELD, "REJECT 0 1  RELEASE"]);
+});
+
+test("a worker waits for the whole page if a node refuses HOLD", async (t) => {
+  const { node, begun, working } = await startHanging(t, [
+    ({ hang }) => {
+      hang.open(new Error("late"));
+      return new Error("INVALIDARG unexpected 'HOLD'");
+    },
+    ({ store }) => void store.close(),
+  ]);
+  await working;
+  assert.deepEqual(begun, ["a0", "b2"]);
+  assert.deepEqual(settlements(node), [HELD, "REJECT 0 0 Error: late"]);
+});
+
+test("a failing worker awaits its handlers, and leaves its group", async (t) => {
+  const { node, working } = await startHanging(t, [
+    ({ hang }) => {
+      setTimeout(hang.open, 20);
+      return new Error("READERR checksum mismatch");
+    },
+  ]);
+  await assert.rejects(working, { code: "READERR" });
+  assert.match(node.received("EFEED").at(-1).join(" "), /REJECT 0 1 {2}RELEASE LEAVE$/);
+});
+
+test("a worker leaves its group even if its settlement is refused", async (t) => {
+  const EFEED = (words) => (words.includes("ACK") ? new Error("INVALIDARG refused") : undefined);
+  const { store, node } = await setUp(t, { EFEED });
+  await assert.rejects(store.work("group", String), /refused/);
+  assert.deepEqual(node.received("EFEED").at(-1).slice(4), ["LEAVE"]);
 });
 
 test("default names are unique, and invalid options are refused", async (t) => {

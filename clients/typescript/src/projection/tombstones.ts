@@ -1,0 +1,47 @@
+import type { Call } from "../call.js";
+import { type Row, SCAN_FIELDS } from "../events.js";
+import { field } from "../protocol.js";
+import { TOMBSTONE_STREAM } from "./selection.js";
+
+const PAGE_SIZE = 1000;
+const PARTITION_SHIFT = 46n;
+
+/** A tombstone with the fields of its payload. All ranges are inclusive. */
+export type Tombstone = {
+  sequence: number;
+  first_sequence: number;
+  last_sequence: number;
+  snapshots_end?: number;
+} & (
+  | { name: "StreamErased" }
+  | { name: "StreamTrimmed"; stream: string; first_version: number; last_version: number }
+  | { name: "PrefixExpired"; prefix: string; except?: string[] }
+);
+
+/** Yields a partition's tombstones, from the newest back to the sequence `start`. */
+export async function* scanTombstones(
+  call: Call,
+  partition: number,
+  start: number,
+): AsyncGenerator<Tombstone> {
+  const options = ["PARTITION_KEY", partitionKeyOf(partition), ...SCAN_FIELDS];
+  let newest = "+";
+  // Usually, no tombstone is new.
+  for (let count = 1; ; count = PAGE_SIZE) {
+    const command = ["ESCAN", TOMBSTONE_STREAM, newest, "-", "COUNT", `${count}`, ...options];
+    const [page] = await call.read([command]);
+    const rows = field(page, "events") as Row[];
+    for (const [, name, payload, , , , , sequence] of rows) {
+      if (sequence < start) return;
+      yield { ...JSON.parse(String(payload)), name: String(name), sequence };
+    }
+    const oldestVersion = rows.at(-1)?.[0] ?? 0;
+    if (oldestVersion === 0) return;
+    newest = `${oldestVersion - 1}`;
+  }
+}
+
+function partitionKeyOf(partition: number): string {
+  const low = ((1n << 63n) | (BigInt(partition) << PARTITION_SHIFT)).toString(16);
+  return `65726173-6564-8000-${low.slice(0, 4)}-${low.slice(4)}`;
+}

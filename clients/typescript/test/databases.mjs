@@ -1,0 +1,44 @@
+// The databases of the read model tests. `create` returns a function that opens a new handle.
+import { randomBytes } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+const { DatabaseSync } = await import("node:sqlite").catch(() => ({}));
+const connectionString = process.env.POSTGRES_URL;
+
+export const sqlite = {
+  name: "SQLite",
+  skip: !(DatabaseSync && "isTransaction" in new DatabaseSync(":memory:")) && "needs Node.js 22.16",
+  run: (db, sql) => db.exec(sql),
+  select: (db, sql) => db.prepare(sql).all(),
+
+  create(t) {
+    const directory = mkdtempSync(join(tmpdir(), "read-model-"));
+    t.after(() => rmSync(directory, { recursive: true }));
+    return () => new DatabaseSync(join(directory, "db"));
+  },
+};
+
+export const postgres = {
+  name: "PostgreSQL",
+  skip: !connectionString && "POSTGRES_URL is not set",
+  run: (db, sql) => db.query(sql),
+  select: async (db, sql) => (await db.query(sql)).rows,
+
+  async create(t) {
+    const { Pool } = await import("pg");
+    const schema = `test_${randomBytes(8).toString("hex")}`;
+    const pools = [];
+    function open(settings = "") {
+      pools.push(new Pool({ connectionString, options: `-c search_path=${schema} ${settings}` }));
+      return pools.at(-1);
+    }
+    await open().query(`CREATE SCHEMA ${schema}`);
+    t.after(async () => {
+      await pools[0].query(`DROP SCHEMA ${schema} CASCADE`);
+      await Promise.all(pools.map((pool) => pool.end()));
+    });
+    return open;
+  },
+};

@@ -1,0 +1,267 @@
+// Needs a server at STORE_URL.
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { describe, test } from "node:test";
+import { createClient } from "redis";
+import { ProjectionError, ReadModelTimeoutError, Store } from "sierradb";
+import { postgres, sqlite } from "./databases.mjs";
+import { FakeNode } from "./fake-node.mjs";
+
+const url = process.env.STORE_URL?.split(",")[0];
+const PATIENTLY = { timeoutMs: 60_000 };
+const optionsOf = (driver) => ({ skip: url ? driver.skip : "STORE_URL is not set" });
+
+/** Books the amounts 1 and 2, and prepares a read model that lists all amounts. */
+async function setUp(t, driver) {
+  const warnings = t.mock.method(console, "warn", () => {}).mock;
+  const store = await Store.connect(url);
+  t.after(() => store.close());
+  const open = await driver.create(t);
+  const db = open();
+  await driver.run(db, "CREATE TABLE bookings (amount INTEGER)");
+  const stream = `{${randomUUID()}}`;
+  const insert = (db, { data }) => driver.run(db, `INSERT INTO bookings VALUES (${data})`);
+  const book = (data, id = stream) =>
+    store.execute((tx) => tx.append(id, { name: "Booked", data }));
+  const defaults = { handler: insert, filter: { prefixes: [stream] }, untilCaughtUp: true };
+  const project = (options, handle = db) =>
+    store.project("model", handle, { ...defaults, ...options });
+  async function assertAmounts(...expected) {
+    const rows = await driver.select(db, "SELECT amount FROM bookings ORDER BY amount");
+    assert.deepEqual(
+      rows.map((row) => row.amount),
+      expected,
+    );
+  }
+  await book(1);
+  const outcome = await book(2);
+  return { store, db, open, stream, outcome, warnings, insert, book, project, assertAmounts };
+}
+
+async function trim(stream) {
+  const redis = await createClient({ url }).connect();
+  await redis.sendCommand(["ETRIM", stream, "KEEP", "0"]);
+  await redis.close();
+}
+
+for (const driver of [sqlite, postgres]) {
+  describe(`a read model in ${driver.name}`, optionsOf(driver), () => {
+    test("applies each event once with several instances, and shows each decision", async (t) => {
+      const { store, db, open, stream, book, project, assertAmounts } = await setUp(t, driver);
+      const handles = [db, db, open(), open("-c default_transaction_isolation=serializable")];
+      const running = handles.map((handle) => project({ untilCaughtUp: false }, handle));
+      const expected = [1, 2];
+      for (let amount = 3; amount < 10; amount++) {
+        await store.waitFor("model", db, await book(amount), PATIENTLY);
+        expected.push(amount);
+        await assertAmounts(...expected);
+      }
+      const { partition, sequence } = await book(0, `excluded-${stream}`);
+      await store.waitFor("model", open(), { partition, sequence: `${sequence}` }, PATIENTLY);
+      await Promise.all([store.close(), ...running]);
+      await assertAmounts(...expected);
+    });
+
+    test("times out a wait, unless the decision has appended nothing", async (t) => {
+      const { store, db, outcome, book, project } = await setUp(t, driver);
+      const wait = (outcome) => store.waitFor("model", db, outcome, { timeoutMs: 50 });
+      await wait(await store.execute(() => {}));
+      await assert.rejects(wait(outcome), ReadModelTimeoutError);
+      await project();
+      await assert.rejects(wait(await book(3)), ReadModelTimeoutError);
+      for (const other of [undefined, 1n, { ...outcome }, { partition: 1 }, Promise.resolve()]) {
+        await assert.rejects(wait(other), TypeError);
+      }
+    });
+
+    test("rolls a page back after a handler's error, even a network error", async (t) => {
+      const { insert, project, assertAmounts } = await setUp(t, driver);
+      const cause = Object.assign(new Error("Connection terminated"), { code: "ECONNRESET" });
+      const handler = (db, event) => (event.data === 2 ? assert.fail(cause) : insert(db, event));
+      const error = await project({ handler }).catch((error) => error);
+      assert(error instanceof ProjectionError);
+      assert.deepEqual([error.event.data, error.cause], [2, cause]);
+      await assert.rejects(project({ handler: (db) => driver.run(db, "ROLLBACK") }), /roll back/);
+      await assertAmounts();
+      await project();
+      await assertAmounts(1, 2);
+    });
+  });
+}
+
+describe("a projection", optionsOf(sqlite), () => {
+  test("passes only the application's events, and deletions to the second handler", async (t) => {
+    const { store, stream, book, project } = await setUp(t, sqlite);
+    await book(0, `${stream}~`);
+    await store.erase(stream);
+    await book(0, `${stream}~`);
+    const own = { name: "RequestCompleted", data: { result: 1 } };
+    await store.execute((tx) => tx.append(stream, own), { key: `${stream}-request` });
+    const seen = [];
+    const handler = (_, event) => seen.push(event.data);
+    const onDeletion = (_, { name, data }) => seen.push(`${name} ${data.stream}`);
+    await project({ handler, onDeletion });
+    await trim(stream);
+    await project({ handler, onDeletion });
+    assert.deepEqual(seen, [`StreamErased ${stream}`, own.data, `StreamTrimmed ${stream}`]);
+  });
+
+  test("receives deletions with a filter of names", async (t) => {
+    const { store, stream, project } = await setUp(t, sqlite);
+    await store.erase(stream);
+    await store.append(stream, [{ name: "StreamErased" }]);
+    const erased = [];
+    const onDeletion = (_, { data }) => erased.push(data.stream);
+    await project({ filter: { names: [stream] }, onDeletion, allowExpired: true });
+    assert(erased.includes(stream));
+  });
+
+  test("stops only at expired events of its own streams, unless they are allowed", async (t) => {
+    const { stream, book, project, assertAmounts } = await setUp(t, sqlite);
+    for (const other of [`${stream}~`, `request-${stream}`]) {
+      await book(0, other);
+      await trim(other);
+    }
+    await project();
+    await book(3);
+    await trim(stream);
+    await book(4);
+    await assert.rejects(project(), { name: "ExpiredError", message: /prefixes.*allowExpired/ });
+    await project({ allowExpired: true });
+    await assertAmounts(1, 2, 4);
+  });
+
+  test("says how to rebuild after a changed filter or a restore", async (t) => {
+    const { store, db, stream, book, project, assertAmounts } = await setUp(t, sqlite);
+    await project();
+    const filter = { prefixes: [stream], names: ["Booked"] };
+    await assert.rejects(project({ filter }), /new name/);
+    const outcome = await book(3);
+    await project({ filter: { ...filter, filterVersion: 1 } });
+    await store.waitFor("model", db, outcome, PATIENTLY);
+    await assertAmounts(1, 2, 3);
+
+    const node = await FakeNode.start(t, { EFEED: () => new Error("DIVERGED no such events") });
+    const restored = await Store.connect(node.url);
+    await assert.rejects(restored.project("model", db, { handler: String }), {
+      name: "DivergedError",
+      message: /new name/,
+    });
+    assert.deepEqual(node.received("EFEED")[0].slice(-2), ["NAME", "model"]);
+  });
+
+  test("refuses unusable arguments", async (t) => {
+    const { project } = await setUp(t, sqlite);
+    await assert.rejects(project({}, { connect() {}, query() {} }), /Pool/);
+    await assert.rejects(project({ names: ["Booked"] }), TypeError);
+    await assert.rejects(project({ filter: { name: "Booked" } }), TypeError);
+    await assert.rejects(project({ *handler() {} }), /generator/);
+    await assert.rejects(project({ async handler() {} }), /synchronous/);
+    await assert.rejects(project({ handler: () => Promise.resolve() }), /synchronous/);
+  });
+});
+
+describe("SQLite", optionsOf(sqlite), () => {
+  for (const connection of ["the same", "another"]) {
+    test(`a projection waits for a transaction on ${connection} connection`, async (t) => {
+      const { db, open, warnings, project, assertAmounts } = await setUp(t, sqlite);
+      const other = connection === "another" ? open() : db;
+      other.exec("BEGIN; INSERT INTO bookings VALUES (0)");
+      warnings.mockImplementationOnce(() => other.exec("COMMIT"));
+      await project();
+      await assertAmounts(0, 1, 2);
+    });
+  }
+
+  test("a page that a handler has partly committed is never taken for complete", async (t) => {
+    const { project } = await setUp(t, sqlite);
+    await assert.rejects(project({ handler: (db) => db.exec("COMMIT") }), /must not commit/);
+    await assert.rejects(project(), /incomplete.*new name/);
+  });
+});
+
+describe("PostgreSQL", optionsOf(postgres), () => {
+  const raise = (code) => `DO $$ BEGIN RAISE SQLSTATE '${code}'; END $$`;
+
+  test("lost connections, deadlocks and serialization failures are retried", async (t) => {
+    const { warnings, insert, project, assertAmounts } = await setUp(t, postgres);
+    const faults = [
+      "SELECT pg_terminate_backend(pg_backend_pid())",
+      raise("40P01"),
+      raise("40001"),
+    ];
+    async function handler(db, event) {
+      await insert(db, event);
+      if (faults.length > 0) await db.query(faults.shift());
+    }
+    await project({ handler });
+    await assertAmounts(1, 2);
+    assert.match(String(warnings.calls[0].arguments), /retrying/);
+  });
+
+  test("a silent connection is replaced", async (t) => {
+    const { db, project, assertAmounts } = await setUp(t, postgres);
+    const client = await db.connect();
+    client.query = () => {
+      t.mock.timers.enable({ apis: ["setTimeout"] });
+      queueMicrotask(() => {
+        t.mock.timers.tick(45_000);
+        t.mock.timers.reset();
+      });
+      return new Promise(() => {});
+    };
+    client.release();
+    await project();
+    await assertAmounts(1, 2);
+  });
+
+  test("a commit whose reply is lost is not repeated", async (t) => {
+    const { insert, project, assertAmounts } = await setUp(t, postgres);
+    async function handler(db, event) {
+      await insert(db, event);
+      if (event.data !== 2) return;
+      const query = db.query.bind(db);
+      db.query = (sql) => query(`${sql}; SELECT pg_terminate_backend(pg_backend_pid())`);
+    }
+    await project({ handler });
+    await assertAmounts(1, 2);
+  });
+
+  test("a handler can use savepoints, but cannot end or break the transaction", async (t) => {
+    const { insert, project, assertAmounts } = await setUp(t, postgres);
+    const ignoring =
+      (...statements) =>
+      async (db, event) => {
+        await insert(db, event);
+        for (const sql of statements) await db.query(sql).catch(() => {});
+      };
+    for (const sql of ["COMMIT", "ROLLBACK", "SELECT 1 / 0"]) {
+      const handler = ignoring(sql, "INSERT INTO bookings VALUES (0)");
+      await assert.rejects(project({ handler }), /version 0 .*(must not commit|division by zero)/);
+    }
+    await assertAmounts();
+    await project({ handler: ignoring("SAVEPOINT own", "SELECT 1 / 0", "ROLLBACK TO own") });
+    await assertAmounts(1, 2);
+  });
+
+  test("an open page is invisible to a wait, and limits the time of a frozen instance", async (t) => {
+    const { store, db, outcome, project } = await setUp(t, postgres);
+    async function handler(client) {
+      await assert.rejects(
+        store.waitFor("model", db, outcome, { timeoutMs: 50 }),
+        ReadModelTimeoutError,
+      );
+      const { rows } = await client.query("SHOW idle_in_transaction_session_timeout");
+      assert.deepEqual(Object.values(rows[0]), ["30s"]);
+    }
+    await project({ handler });
+  });
+
+  test("a user without CREATE can use the existing table", async (t) => {
+    const { db, open, project, assertAmounts } = await setUp(t, postgres);
+    await db.query(`CREATE TABLE sierradb_read_models (name TEXT PRIMARY KEY, token TEXT NOT NULL);
+      GRANT INSERT, UPDATE ON sierradb_read_models, bookings TO PUBLIC`);
+    await project({}, open("-c role=pg_read_all_data"));
+    await assertAmounts(1, 2);
+  });
+});
