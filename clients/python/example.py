@@ -4,14 +4,18 @@
     STORE_URL=redis://127.0.0.1:9090 PORT=8000 python example.py
     curl -i 127.0.0.1:8000/accounts/ada/deposits -H 'Idempotency-Key: 1' --json '{"amount": 100}'
 
-For a cluster, separate the URLs of the nodes with commas.
+For a cluster, separate the URLs of the nodes with commas. DATABASE_URL selects the database of the read model: the path
+of a SQLite file, or postgres://... after `pip install 'psycopg[binary,pool]'`. The default is a temporary file.
 """
 
 import asyncio
 import os
 import signal
-from collections import Counter
-from typing import Annotated, Literal
+import sqlite3
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager, closing
+from tempfile import TemporaryDirectory
+from typing import Annotated, Any, Literal
 
 import uvicorn
 from fastapi import FastAPI, Header, HTTPException, Path, Request
@@ -25,23 +29,30 @@ from sierradb import (
     Filter,
     KeyReusedError,
     NewEvent,
+    ReadModelTimeoutError,
     RetryTimeoutError,
 )
 
 ACCOUNTS = Filter(prefixes=["account:"])
 SIGNS = {"Deposited": 1, "Withdrawn": -1}
 
-# Braces would change the tag of a stream.
-AccountId = Annotated[str, Path(pattern="^[^{}]+$", max_length=24)]
+DATABASE_URL = os.environ.get("DATABASE_URL", "")
+CREATE_BALANCES = "CREATE TABLE IF NOT EXISTS balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL)"
+SELECT_BALANCES = "SELECT account, balance FROM balances"
+ADD_TO_BALANCE = """
+    INSERT INTO balances VALUES (%s, %s)
+    ON CONFLICT (account) DO UPDATE SET balance = balances.balance + excluded.balance"""
+
+# Braces would change the tag of a stream, and PostgreSQL cannot store a null character.
+AccountId = Annotated[str, Path(pattern=r"^[^{}\x00]+$", max_length=24)]
 RequestKey = Annotated[str, Header(pattern="^[^{}]+$", max_length=64)]
 
 store = AsyncStore.connect(*os.environ.get("STORE_URL", "redis://127.0.0.1:9090").split(","))
 app = FastAPI()
-balances: Counter[str] = Counter()
 
 
 class Transfer(BaseModel):
-    amount: int = Field(gt=0, strict=True)
+    amount: int = Field(gt=0, le=10**12, strict=True)  # the balance must fit into a BIGINT
 
 
 def stream_of(account: str) -> str:
@@ -82,6 +93,7 @@ async def post_transfer(
         key=f"request:{{{account}}}:{idempotency_key}",
         fingerprint=f"{name} {transfer.amount}",
     )
+    await store.wait_for("balances", app.state.db, outcome)
     return JSONResponse({"balance": outcome.result}, headers={"ETag": f'"{outcome.versions[stream]}"'})
 
 
@@ -93,7 +105,11 @@ async def get_account(account: AccountId) -> JSONResponse:
 
 @app.get("/balances")
 async def get_balances() -> dict[str, int]:
-    return balances
+    if isinstance(app.state.db, sqlite3.Connection):
+        return dict(app.state.db.execute(SELECT_BALANCES))
+    async with app.state.db.connection() as db:
+        cursor = await db.execute(SELECT_BALANCES)
+        return dict(await cursor.fetchall())
 
 
 @app.exception_handler(KeyReusedError)
@@ -102,32 +118,61 @@ async def report_reused_key(request: Request, error: Exception) -> JSONResponse:
 
 
 @app.exception_handler(DiskFullError)
+@app.exception_handler(ReadModelTimeoutError)
 @app.exception_handler(RetryTimeoutError)
 async def report_outage(request: Request, error: Exception) -> JSONResponse:
-    return JSONResponse({"detail": "the store is unavailable: repeat the request with the same key"}, 503)
+    return JSONResponse({"detail": "the service is unavailable: repeat the request with the same key"}, 503)
 
 
-async def project_balances() -> None:
-    async for page in store.follow(filter=ACCOUNTS, name="balances"):
-        for event in page.events:
-            account = event.stream.removeprefix("account:").strip("{}")
-            balances[account] += balance_of([event])
+async def add_to_balance(db: Any, event: Event) -> None:
+    row = (event.stream.removeprefix("account:").strip("{}"), balance_of([event]))
+    if isinstance(db, sqlite3.Connection):
+        db.execute(ADD_TO_BALANCE.replace("%s", "?"), row)
+    else:
+        await db.execute(ADD_TO_BALANCE, row)
 
 
 async def notify(event: Event) -> None:
     print("notified", event.stream, event.version, flush=True)
 
 
+@asynccontextmanager
+async def open_sqlite() -> AsyncIterator[object]:
+    """Requests can share this connection with the read model, because its handler never suspends."""
+    with TemporaryDirectory() as directory, closing(sqlite3.connect(DATABASE_URL or f"{directory}/balances.db")) as db:
+        db.execute(CREATE_BALANCES)
+        yield db
+
+
+@asynccontextmanager
+async def open_postgres() -> AsyncIterator[object]:
+    from psycopg import OperationalError  # type: ignore[import-not-found, unused-ignore]
+    from psycopg_pool import AsyncConnectionPool  # type: ignore[import-not-found, unused-ignore]
+
+    app.add_exception_handler(OperationalError, report_outage)
+    async with AsyncConnectionPool(DATABASE_URL, open=False, reconnect_timeout=5) as pool:
+        async with pool.connection() as db:
+            await db.execute("SELECT pg_advisory_xact_lock(hashtext('balances'))")  # instances can start together
+            await db.execute(CREATE_BALANCES)
+        yield pool
+
+
 async def serve() -> None:
     server = uvicorn.Server(uvicorn.Config(app, port=int(os.environ.get("PORT", "8000")), access_log=False))
-    signal.signal(signal.SIGTERM, server.handle_exit)  # otherwise uvicorn ends the process before the worker has left
-    async with store:  # closing the store stops the read model and the worker
-        await server.serve()
+    for number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, server.handle_exit)  # otherwise uvicorn ends the process before the worker has left
+    await server.serve()
+    await store.close()  # stops the read model and the worker, and lets running handlers finish
 
 
 async def main() -> None:
-    worker = store.work("notifications", handler=notify, filter=ACCOUNTS, concurrency=16, timeout=60)
-    await asyncio.gather(serve(), project_balances(), worker)
+    database = open_postgres() if DATABASE_URL.startswith(("postgres://", "postgresql://")) else open_sqlite()
+    async with database as app.state.db, store:
+        await asyncio.gather(
+            serve(),
+            store.project("balances", app.state.db, handler=add_to_balance, filter=ACCOUNTS),
+            store.work("notifications", handler=notify, filter=ACCOUNTS, concurrency=16, timeout=60),
+        )
 
 
 if __name__ == "__main__":

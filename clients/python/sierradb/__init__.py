@@ -1,11 +1,15 @@
 """Decisions, feeds and workers for SierraDB. Start with `Store.connect` or `AsyncStore.connect`."""
 
 from ._async_store import AsyncStore
+from ._base_worker import time_left
 from ._decision import Outcome
 from ._errors import (
     DiskFullError,
     DivergedError,
+    ExpiredError,
     KeyReusedError,
+    ProjectionError,
+    ReadModelTimeoutError,
     RetryTimeoutError,
     SierraError,
     TrimmedError,
@@ -15,7 +19,6 @@ from ._events import Event, NewEvent
 from ._feed import Delay, Filter, Page, Park
 from ._store import Store
 from ._transaction import AsyncTransaction, Transaction
-from ._worker import time_left
 
 __all__ = [
     "AsyncStore",
@@ -24,12 +27,15 @@ __all__ = [
     "DiskFullError",
     "DivergedError",
     "Event",
+    "ExpiredError",
     "Filter",
     "KeyReusedError",
     "NewEvent",
     "Outcome",
     "Page",
     "Park",
+    "ProjectionError",
+    "ReadModelTimeoutError",
     "RetryTimeoutError",
     "SierraError",
     "Store",

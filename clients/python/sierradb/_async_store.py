@@ -1,7 +1,6 @@
 """The store for asyncio."""
 
 import asyncio
-import inspect
 from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import Concatenate, ParamSpec, TypeVar, overload
 
@@ -10,14 +9,18 @@ from redis.asyncio import Redis
 from . import _reads, _writes
 from ._async_worker import AsyncWorker
 from ._base_store import BaseStore, S
+from ._blocking import refuse_generator
 from ._decision import Execution, Outcome
 from ._endpoint import Endpoint
 from ._events import Event, NewEvent
-from ._feed import ALL_EVENTS, Filter, Follower, Page
+from ._feed import ALL_EVENTS, Filter, Follower, Page, Start
 from ._json import Json
-from ._member import Handler, Member, Start, WorkOptions, refuse_generator, require_handler
+from ._member import Handler, Member, WorkOptions, require_handler
+from ._projection import Projection, ProjectionHandler, ProjectOptions
+from ._read_model_wait import ReadModelWait
 from ._reads import Range
-from ._transaction import AsyncTransaction
+from ._session import Db
+from ._transaction import AsyncTransaction, run_async_decision
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -46,7 +49,7 @@ class AsyncStore(BaseStore):
         await self.close()
 
     async def close(self) -> None:
-        """Closes the connections, and stops `follow` and `work`. Running calls finish, and new calls fail."""
+        """Stops all consumers, waits for their handlers, and closes the connections. Running calls finish."""
         await self._pool.close()
 
     async def append(self, stream: str, event: NewEvent, *more: NewEvent, expected: int | None = None) -> int:
@@ -99,22 +102,20 @@ class AsyncStore(BaseStore):
         metadata: object = None,
     ) -> Outcome[Json]:
         """Runs a decision, optionally once for a request key, and returns its outcome. See `Store.execute`."""
-        execution = Execution(self._new_call(), key, fingerprint, metadata)
-        while True:
-            if key is not None and (outcome := await execution.earlier_outcome(key)):
-                return outcome
-            try:
-                with execution.attempt as attempt:
-                    result = decision(AsyncTransaction(attempt))
-                    while inspect.isawaitable(result):
-                        result = await result
-            except Exception as error:
-                if await execution.restart_after(error):
-                    continue
-                raise
-            refuse_generator(result)
-            if outcome := await execution.commit(result):
-                return outcome
+        with Execution(self._new_call(), key, fingerprint, metadata) as execution:
+            while True:
+                if key is not None and (outcome := await execution.earlier_outcome(key)):
+                    return outcome
+                try:
+                    with execution.attempt as attempt:
+                        result = await run_async_decision(decision, attempt)
+                except Exception as error:
+                    if await execution.restart_after(error):
+                        continue
+                    raise
+                refuse_generator(result)
+                if outcome := await execution.commit(result):
+                    return outcome
 
     async def follow(
         self,
@@ -122,12 +123,36 @@ class AsyncStore(BaseStore):
         filter: Filter = ALL_EVENTS,
         *,
         name: str | None = None,
+        start: Start = "start",
         stop: asyncio.Event | None = None,
     ) -> AsyncIterator[Page]:
         """Yields the pages after a token until `stop` is set. See `Store.follow`."""
-        follower = Follower(self._pool, token, filter, name, self._stop_condition(stop))
+        follower = Follower(self._pool, token, filter, name, self._stop_condition(stop), start)
         while page := await follower.poll():
             yield page
+
+    async def project(
+        self,
+        name: str,
+        db: Db,
+        handler: ProjectionHandler,
+        filter: Filter = ALL_EVENTS,
+        *,
+        on_deletion: ProjectionHandler | None = None,
+        allow_expired: bool = False,
+        until_caught_up: bool = False,
+        stop: asyncio.Event | None = None,
+    ) -> None:
+        """Applies each event exactly once to a SQL read model, until `stop` is set. See `Store.project`.
+
+        psycopg must be async. The statements of sqlite3 run on the event loop.
+        """
+        options = ProjectOptions(handler, filter, on_deletion, allow_expired, until_caught_up)
+        await Projection(self._pool, name, db, options, self._stop_condition(stop)).run()
+
+    async def wait_for(self, name: str, db: Db, outcome: Outcome[T], timeout: float = 5) -> None:
+        """Waits until a read model shows a decision. See `Store.wait_for`."""
+        await ReadModelWait(self._pool, name, db, outcome, timeout).suspend()
 
     async def work(
         self,
@@ -140,13 +165,14 @@ class AsyncStore(BaseStore):
         max_deliveries: int | None = None,
         timeout: float | None = None,
         concurrency: int = 1,
+        grace: float = 10,
         stop: asyncio.Event | None = None,
     ) -> None:
         """Handles a group's events at least once, in up to `concurrency` tasks. See `Store.work`.
 
-        `timeout` cancels a handler. Setting `stop` lets the running handlers finish, whereas canceling the worker
-        cancels the handlers and releases their events. In both cases, the worker leaves its group.
+        `timeout` cancels a handler. Setting `stop` cancels the running handlers after `grace` seconds, and canceling
+        the worker does so immediately. In both cases, the worker releases their events and leaves its group.
         """
-        options = WorkOptions(filter, start, max_deliveries, timeout, concurrency)
+        options = WorkOptions(filter, start, max_deliveries, timeout, concurrency, grace)
         member = Member(self._pool, group, name, options, self._stop_condition(stop))
-        await AsyncWorker(member, require_handler(handler)).run()
+        await AsyncWorker(self._pool, member, require_handler(handler)).run()

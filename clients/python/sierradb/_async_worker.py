@@ -1,102 +1,102 @@
 """Runs the handlers of `AsyncStore.work`."""
 
 import asyncio
-import inspect
-from collections.abc import Iterator
+from collections.abc import Callable, Coroutine, Iterator
 from contextlib import contextmanager
 
-from ._batch import Batch
+from ._base_worker import BaseWorker
+from ._blocking import refuse_generator, resolve
+from ._connection import ignore_outcome
 from ._events import Event
-from ._member import EXTENSION_INTERVAL_SECONDS, Handler, Member, refuse_generator
-from ._worker import handler_timeout
+from ._member import EXTENSION_INTERVAL_SECONDS, Handler, Member
+from ._pool import Pool
 
 _TIMER_RESOLUTION_SECONDS = 0.02  # the timers of an event loop can fire early
 
 
-class AsyncWorker:
-    """Handles each event in a task of its own, which a timeout or the worker's cancellation cancels."""
+class AsyncWorker(BaseWorker):
+    """Handles each event in a task of its own, which a timeout or the end of the grace period cancels."""
 
-    def __init__(self, member: Member, handler: Handler) -> None:
-        self._member = member
-        self._handler = handler
-        self._is_canceled = False
-        self._fatal_error: BaseException | None = None
+    def __init__(self, pool: Pool, member: Member, handler: Handler) -> None:
+        super().__init__(pool, member, handler)
+        self._tasks: dict[asyncio.Task[None], Event] = {}
 
-    async def run(self) -> None:
+    async def _work(self) -> None:
         extender = asyncio.create_task(self._keep_extending())
+        server = asyncio.create_task(self._serve())
+        server.add_done_callback(ignore_outcome)
         try:
-            while batch := await self._poll():
-                await self._handle_batch(batch)
+            # A cancellation must not reach the poll, because a lost page can count as a failed delivery.
+            await asyncio.wait([server])
+            self._member.stop()
+            await self._wait_for_grace()
         finally:
-            extender.cancel()
-            await self._member.leave()
-            await asyncio.wait([extender])
-        if self._fatal_error is not None:
-            raise self._fatal_error
+            self._member.stop_without_grace()
+            for task in (extender, *self._tasks):
+                task.cancel()
+            await _despite_cancellation(lambda: self._leave_after(server, extender))
+        server.result()
 
-    async def _poll(self) -> Batch | None:
-        poll = asyncio.create_task(self._member.poll())
+    async def _leave_after(self, *tasks: asyncio.Task[None]) -> None:
+        await asyncio.wait(tasks)
+        await self._wait_for_cleanup()
+        await self._member.leave()
+
+    def _start(self, event: Event) -> None:
+        task = asyncio.create_task(self._handle_or_fail(event))
+        self._tasks[task] = event
+        task.add_done_callback(self._on_done)
+
+    def _on_done(self, task: asyncio.Task[None]) -> None:
+        self._schedule.release(self._tasks.pop(task))
+        if event := self._begin():
+            self._start(event)
+        else:
+            self._progress.set()
+
+    async def _handle_or_fail(self, event: Event) -> None:
         try:
-            return await asyncio.shield(poll)
+            await self._handle(event)
         except asyncio.CancelledError:
-            # The page may be on its way, and a lost page can count as a failed delivery.
-            self._member.stop()
-            await asyncio.gather(poll, return_exceptions=True)
             raise
-
-    async def _handle_batch(self, batch: Batch) -> None:
-        concurrency = min(self._member.options.concurrency, batch.size)
-        tasks = asyncio.gather(*(self._drain(batch) for _ in range(concurrency)), return_exceptions=True)
-        try:
-            await asyncio.shield(tasks)
-        except asyncio.CancelledError:
-            self._is_canceled = True
-            self._member.stop()
-            tasks.cancel()
-            await tasks
-            raise
-
-    async def _drain(self, batch: Batch) -> None:
-        while await asyncio.create_task(self._handle_next(batch)):
-            pass
-
-    async def _handle_next(self, batch: Batch) -> bool:
-        """Returns False if no event can begin."""
-        event = None if self._member.is_stopped() else batch.begin()
-        if event is None:
-            return False
-        try:
-            await self._handle(batch, event)
         except BaseException as error:
-            self._fatal_error = error
-            self._member.stop()
-        return True
+            self._fail(error)
 
-    async def _handle(self, batch: Batch, event: Event) -> None:
-        timeout = self._member.options.timeout
+    async def _handle(self, event: Event) -> None:
         try:
-            with handler_timeout(timeout), _cancel_after(timeout):
-                result = self._handler(event)
-                while inspect.isawaitable(result):
-                    result = await result
+            with self._time_limit(), _cancel_after(self._member.options.timeout):
+                result = await resolve(self._handler(event))
         except (Exception, asyncio.CancelledError) as error:
             if isinstance(error, asyncio.CancelledError):
                 await asyncio.sleep(0)  # asyncio.run cancels all tasks at once, and the worker may notice last
-            if not self._is_canceled:  # otherwise the event is not at fault, and is released
-                batch.finish(event, error)
-        except KeyboardInterrupt:
-            raise
+            self._reject(event, error)
         except BaseException as error:
-            batch.finish(event, error)
+            self._reject(event, error)
             raise
         else:
             refuse_generator(result)
-            batch.finish(event)
+            self._schedule.finish(event)
 
     async def _keep_extending(self) -> None:
         while True:
             await asyncio.sleep(EXTENSION_INTERVAL_SECONDS)
             await self._member.extend()
+
+
+async def _despite_cancellation(operation: Callable[[], Coroutine[object, None, None]]) -> None:
+    """Postpones cancellations until a repeatable operation with a time limit has ended."""
+    cancellation = None
+    task = asyncio.create_task(operation())
+    while not task.done():
+        try:
+            await asyncio.wait([task])
+        except asyncio.CancelledError as error:
+            cancellation = error
+        if task.cancelled():  # by the end of asyncio.run
+            task = asyncio.create_task(operation())
+    task.result()
+    if cancellation:
+        raise cancellation
 
 
 @contextmanager

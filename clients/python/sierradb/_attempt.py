@@ -2,14 +2,14 @@
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from datetime import timedelta
+from datetime import datetime, timedelta
 
 from ._call import Call, log
 from ._errors import SierraError, TrimmedError, WrongVersionError
 from ._events import Event, NewEvent, reparse
 from ._protocol import EMPTY, Command
 from ._reads import History, Range, current_versions, load
-from ._writes import Write, commit, condition, try_append_many
+from ._writes import Appended, Write, commit, condition, try_append_many
 
 
 class Attempt:
@@ -17,6 +17,7 @@ class Attempt:
 
     def __init__(self, call: Call, metadata: bytes, earlier: Mapping[Range, History]) -> None:
         self.is_finished = False
+        self.contended_stream: str | None = None  # the cause of a conflict, if known
         self._call = call
         self._metadata = metadata
         self._earlier = earlier
@@ -53,8 +54,18 @@ class Attempt:
     def append(self, stream: str, events: Sequence[NewEvent]) -> None:
         self._writes += [Write.append(stream, event, self._metadata) for event in events]
 
-    def set_deadline(self, stream: str, after: timedelta, event: NewEvent) -> None:
+    def set_deadline(self, stream: str, after: timedelta | datetime, event: NewEvent) -> None:
         self._writes.append(Write.deadline(stream, after, event, self._metadata))
+
+    def cancel_deadline(self, stream: str) -> None:
+        self._writes.append(Write.deadline_cancellation(stream))
+
+    def is_unused(self) -> bool:
+        return not self._writes and not self._versions
+
+    def updated_streams(self) -> list[str]:
+        """Returns the streams to which the attempt appends at an expected version."""
+        return [write.stream for write in self._writes if write.is_append and write.stream in self._versions]
 
     async def pin_versions(self) -> dict[str, int]:
         """Returns the versions that the appends will get. Streams that were not read become conditions too."""
@@ -70,18 +81,19 @@ class Attempt:
         versions = dict(self._versions)
         return len(versions) < 2 or await current_versions(self._call, list(versions)) == versions
 
-    async def commit(self) -> dict[str, int] | None:
-        """Returns the last version that was appended to each stream, or None after a conflict."""
+    async def commit(self) -> Appended | None:
+        """Returns None after a conflict."""
         if not self._is_consistent:
             return None
         if not self._writes:
-            return {} if await self.is_current() else None
+            return Appended({}) if await self.is_current() else None
         previous = await self._versions_before_commit()
         try:
             written = await self._store()
-        except WrongVersionError:
+        except WrongVersionError as error:
+            self.contended_stream = error.stream
             return None
-        for stream, version in written.items():
+        for stream, version in written.versions.items():
             if version <= previous.get(stream, EMPTY):
                 log.warning(
                     "a decision has repeated an event id of %r, so nothing was stored and its result may be wrong: "
@@ -90,15 +102,14 @@ class Attempt:
                 )
         return written
 
-    async def _store(self) -> dict[str, int]:
+    async def _store(self) -> Appended:
         """Needs no MULTI if the attempt only appends to the one stream that it has read."""
         if self._partition_key and len(self._versions) == 1:
             ((stream, version),) = self._versions.items()
             if all(write.is_append and write.stream == stream for write in self._writes):
                 exists = stream in self._existing
-                last = await try_append_many(self._call, self._partition_key, self._writes, version, exists)
-                if last is not None:
-                    return {stream: last}
+                if appended := await try_append_many(self._call, self._partition_key, self._writes, version, exists):
+                    return appended
         return await commit(self._call, self._checks(), self._writes, self._versions)
 
     def _record(self, history: History) -> None:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from typing import ClassVar, TypeVar
 
 from ._call import Call
-from ._deadline import Deadline
+from ._deadline import Deadline, require_seconds
 from ._endpoint import Endpoint
 from ._pool import AsyncPool, BlockingPool
 
@@ -18,7 +18,7 @@ class BaseStore:
 
     def __init__(self, endpoints: Sequence[Endpoint], timeout: float) -> None:
         self._pool = AsyncPool(endpoints) if self._is_async else BlockingPool(endpoints)
-        self._timeout = timeout
+        self._timeout = require_seconds("timeout", timeout)
 
     @classmethod
     def connect(cls: type[S], url: str, /, *more_urls: str, timeout: float = 30, **options: object) -> S:
@@ -40,5 +40,7 @@ class BaseStore:
         return Call(self._pool, Deadline(self._timeout))
 
     def _stop_condition(self, stop: threading.Event | asyncio.Event | None) -> Callable[[], bool]:
-        self._pool.require_open()
+        self._pool.require_open(for_consumer=True)
+        if stop is not None and not hasattr(stop, "is_set"):
+            raise TypeError(f"stop must be an Event of threading or asyncio, not {type(stop).__name__}")
         return lambda: self._pool.is_closed or (stop is not None and stop.is_set())

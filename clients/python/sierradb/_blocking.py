@@ -5,8 +5,11 @@ blocks instead of suspending, so these coroutines finish in one step and need no
 """
 
 import inspect
-from collections.abc import Awaitable, Coroutine
-from typing import TypeVar
+import threading
+from collections.abc import Awaitable, Callable, Coroutine
+from concurrent.futures import Future
+from contextvars import copy_context
+from typing import Any, TypeVar
 
 T = TypeVar("T")
 
@@ -32,3 +35,35 @@ def refuse_async(result: object) -> None:
         result.close()
     if isinstance(result, Awaitable) or inspect.isasyncgen(result):
         raise TypeError(NEEDS_ASYNC_STORE)
+
+
+def refuse_generator(result: object) -> None:
+    if inspect.isgenerator(result) or inspect.isasyncgen(result):
+        raise TypeError("the function has returned a generator, whose code would never run: remove its yield")
+
+
+async def resolve(result: object) -> Any:
+    """Returns the result of a function that may be async."""
+    while inspect.isawaitable(result):
+        result = await result
+    return result
+
+
+def start_thread(target: Callable[[], None], name: str) -> threading.Thread:
+    thread = threading.Thread(target=copy_context().run, args=[target], name=name, daemon=True)
+    thread.start()
+    return thread
+
+
+def call_in_thread(function: Callable[[], T], timeout: float | None = None) -> Future[T]:
+    """Returns when the function has ended, or after the timeout."""
+    outcome: Future[T] = Future()
+
+    def call() -> None:
+        try:
+            outcome.set_result(function())
+        except BaseException as error:
+            outcome.set_exception(error)
+
+    start_thread(call, "sierradb-call").join(timeout)
+    return outcome

@@ -3,6 +3,7 @@
 import logging
 import random
 from collections.abc import Sequence
+from time import monotonic
 
 import redis
 
@@ -11,6 +12,7 @@ from ._deadline import Deadline
 from ._errors import RetryTimeoutError, SierraError, WrongVersionError, is_outcome_unknown, is_retryable, translate
 from ._pool import Pool
 from ._protocol import EXEC, MULTI, Command, Reply
+from ._turns import Contender
 
 log = logging.getLogger("sierradb")
 
@@ -30,6 +32,7 @@ class Call:
         pool.adopt()
         self.consistent_scan = pool.consistent_scan
         self.append_many = pool.append_many
+        self.turns = pool.turns
         self._pool = pool
         self._deadline = deadline
         self._is_consumer = is_consumer
@@ -43,10 +46,14 @@ class Call:
         while True:
             await self._admit()
             node = self._pool.preferred_node if self._next_node is None else self._next_node
+            sent_at = monotonic()
             try:
                 return await self._send_to(node, commands, is_write)
             except (redis.RedisError, OSError) as cause:
                 error = translate(cause)
+            except BaseException:
+                self._pool.on_cancellation(node, sent_at)
+                raise
             finally:
                 if not self._is_consumer:
                     self._pool.return_slot()
@@ -66,6 +73,14 @@ class Call:
         await self._pool.sleep(min(random.uniform(0, self._backoff), self._deadline.remaining()))
         self._backoff = min(2 * self._backoff, _MAX_BACKOFF_SECONDS)
         if not self._deadline.remaining():
+            raise self._timeout(cause)
+
+    async def wait_after_conflict(self, contender: Contender, stream: str | None) -> None:
+        """Waits for the turn on the stream that has changed, or else for a random time."""
+        cause = "the streams of the decision keep changing"
+        if not stream or not await contender.queue_for(stream, self._deadline):
+            await self.pause(cause)
+        elif not self._deadline.remaining():
             raise self._timeout(cause)
 
     async def wait_for_replica(self) -> None:
@@ -99,6 +114,7 @@ class Call:
             await connection.close()
             raise
         await self._pool.release(node, connection)
+        self._pool.on_answer(node)
         if self._next_node is not None:
             self._pool.preferred_node = node
             self._next_node = None

@@ -1,4 +1,7 @@
-"""Adapts the connections of redis-py, which has no public way to limit or abandon a single request."""
+"""Adapts the connections of redis-py, which has no public way to limit or abandon a single request.
+
+The adapters use the private socket or streams of a connection if they exist, and otherwise only public methods.
+"""
 
 import asyncio
 import importlib
@@ -15,6 +18,7 @@ import redis.utils
 from ._deadline import Deadline
 from ._endpoint import Endpoint
 from ._protocol import Command, Reply
+from ._tls import TlsContexts
 
 T = TypeVar("T")
 
@@ -45,6 +49,11 @@ class Connection(ABC):
         """Closes the connection at once, and discards unsent data."""
 
 
+def _private(connection: object, name: str, kind: type[T]) -> T | None:
+    value = getattr(connection, name, None)
+    return value if isinstance(value, kind) else None
+
+
 def _discard_unsent_data_on_close(sock: socket.socket) -> None:
     """Otherwise, the kernel would deliver an abandoned write when the network recovers."""
     sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
@@ -53,11 +62,9 @@ def _discard_unsent_data_on_close(sock: socket.socket) -> None:
 class _RedisConnection(Protocol):
     """The members of `redis.Connection` that the store uses, which redis-py leaves untyped."""
 
-    _sock: socket.socket
-
     def connect(self) -> None: ...
     def disconnect(self) -> None: ...
-    def can_read(self) -> bool: ...
+    def can_read(self, timeout: float = 0) -> bool: ...
     def pack_commands(self, commands: Iterable[Command]) -> list[bytes]: ...
     def send_packed_command(self, command: list[bytes], check_health: bool) -> None: ...
     def read_response(self, *, disconnect_on_error: bool) -> Reply: ...
@@ -74,19 +81,26 @@ def _pack(connection: _RedisConnection | redis.asyncio.Connection, commands: Seq
 
 
 class BlockingConnection(Connection):
-    def __init__(self, endpoint: Endpoint, timeout: float) -> None:
+    def __init__(self, endpoint: Endpoint, timeout: float, tls: TlsContexts) -> None:
         self._redis = cast(_RedisConnection, endpoint.create(timeout, socket_timeout=timeout))
+        self._socket: socket.socket | None = None
+        tls.share_with(self._redis, endpoint.tls_options)
 
     async def open(self, deadline: Deadline) -> None:
         self._redis.connect()
-        _discard_unsent_data_on_close(self._redis._sock)
+        self._socket = _private(self._redis, "_sock", socket.socket)
+        if self._socket:
+            _discard_unsent_data_on_close(self._socket)
 
     async def exchange(self, commands: Sequence[Command], deadline: Deadline) -> list[Reply]:
         request = _pack(self._redis, commands)
-        self._set_timeout(deadline.next_check() if len(request) < _SMALL_REQUEST_BYTES else deadline.timeout())
+        wait = deadline.next_check()  # before sending, so that a stop does not discard a prompt reply
+        self._set_timeout(wait if len(request) < _SMALL_REQUEST_BYTES else deadline.timeout())
         self._redis.send_packed_command([request], check_health=False)
 
-        self._set_timeout(deadline.next_check())
+        while not self._socket and not self._redis.can_read(wait):
+            wait = deadline.next_check()
+        self._set_timeout(wait)
         replies: list[Reply] = []
         while len(replies) < len(commands):
             try:
@@ -98,8 +112,8 @@ class BlockingConnection(Connection):
         return replies
 
     def _set_timeout(self, seconds: float) -> None:
-        sock = self._redis._sock
-        if sock.gettimeout() != seconds:  # saves a system call
+        sock = self._socket
+        if sock and sock.gettimeout() != seconds:  # saves a system call
             sock.settimeout(seconds)
 
     def is_alive(self) -> bool:
@@ -113,15 +127,23 @@ class BlockingConnection(Connection):
 
 
 class AsyncConnection(Connection):
-    def __init__(self, endpoint: Endpoint, timeout: float) -> None:
+    def __init__(self, endpoint: Endpoint, timeout: float, tls: TlsContexts) -> None:
         self._redis = cast(redis.asyncio.Connection, endpoint.create(timeout, socket_timeout=None))
+        self._reader: asyncio.StreamReader | None = None
+        self._writer: asyncio.StreamWriter | None = None
+        tls.share_with(self._redis, endpoint.tls_options)
 
     async def open(self, deadline: Deadline) -> None:
         connect: Callable[[], Coroutine[object, None, None]] = self._redis.connect
-        await self._limit(connect(), deadline)
-        if not self._redis._writer or not self.is_alive():
+        try:
+            await self._limit(connect(), deadline)
+        finally:
+            self._reader = _private(self._redis, "_reader", asyncio.StreamReader)
+            self._writer = _private(self._redis, "_writer", asyncio.StreamWriter)
+        if not self.is_alive():
             raise ConnectionError("the server has closed the connection")
-        _discard_unsent_data_on_close(self._redis._writer.get_extra_info("socket"))
+        if self._writer:
+            _discard_unsent_data_on_close(self._writer.get_extra_info("socket"))
 
     async def exchange(self, commands: Sequence[Command], deadline: Deadline) -> list[Reply]:
         return await self._limit(self._exchange(commands), deadline)
@@ -145,20 +167,22 @@ class AsyncConnection(Connection):
                 await asyncio.wait([task], timeout=deadline.next_check())
         except BaseException:
             task.cancel()
-            task.add_done_callback(_ignore_outcome)
+            task.add_done_callback(ignore_outcome)
             raise
         return task.result()
 
     def is_alive(self) -> bool:
-        reader, writer = self._redis._reader, self._redis._writer
-        return reader is not None and writer is not None and not reader.at_eof() and not writer.is_closing()
+        if self._reader and self._writer:
+            return not self._reader.at_eof() and not self._writer.is_closing()
+        return bool(self._redis.is_connected)
 
     async def close(self) -> None:
-        if self._redis._writer:
-            self._redis._writer.transport.abort()
+        writer, self._writer = self._writer, None
+        if writer and self._redis.is_connected:
+            writer.transport.abort()
         await self._redis.disconnect(nowait=True)
 
 
-def _ignore_outcome(task: asyncio.Task[T]) -> None:
+def ignore_outcome(task: asyncio.Task[T]) -> None:
     if not task.cancelled():
         task.exception()

@@ -1,10 +1,21 @@
 """The time limits of a call and of each request."""
 
 from collections.abc import Callable
+from numbers import Real
 from time import monotonic
 
 # A request notices a stop only after this time. A healthy poll ends sooner, so a stopping worker can release its page.
 _STOP_CHECK_SECONDS = 2
+
+STOP_POLL_SECONDS = 0.05  # how soon any other wait notices a stop
+
+
+def require_seconds(name: str, value: object) -> float:
+    if not isinstance(value, Real):
+        raise TypeError(f"{name} must be a number of seconds, not {value!r}")
+    if not float(value) >= 0:
+        raise ValueError(f"{name} must be at least 0 seconds, not {value}")
+    return float(value)
 
 
 class Deadline:
@@ -25,6 +36,9 @@ class Deadline:
             return 0
         seconds = self._end - monotonic()
         return seconds if seconds > 0 else 0
+
+    def extend(self, seconds: float) -> None:
+        self._end += seconds
 
     def within(self, seconds: float) -> "Deadline":
         """Returns a deadline that passes after `seconds` at the latest."""

@@ -1,7 +1,7 @@
 """The attempts of a decision, and the receipts that make requests idempotent."""
 
 import hashlib
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Generic, TypeVar
 
 from ._attempt import Attempt
@@ -10,10 +10,12 @@ from ._errors import KeyReusedError, RetryTimeoutError, SierraError
 from ._events import Event, NewEvent
 from ._json import Json, parse, serialize
 from ._reads import Range
+from ._turns import Contender
+from ._writes import Appended
 
 T = TypeVar("T")
 
-_RECEIPT = "RequestCompleted"
+RECEIPT = "RequestCompleted"
 
 
 @dataclass(frozen=True)
@@ -24,11 +26,15 @@ class Outcome(Generic[T]):
         result: The value that the decision returned. With a request key, this is always the value's JSON form.
         versions: The last version that the decision appended to each stream.
         repeated: Whether the outcome is that of an earlier request with the same key.
+        partition: The partition of the decision's events, or None if nothing was appended.
+        sequence: The partition sequence of the last event, which with a request key is the receipt.
     """
 
     result: T
     versions: dict[str, int]
     repeated: bool = False
+    partition: int | None = field(default=None, compare=False)
+    sequence: int | None = field(default=None, compare=False)
 
 
 class Execution:
@@ -41,6 +47,14 @@ class Execution:
         self._key = key
         self._digest = _digest(fingerprint)
         self.attempt = Attempt(call, serialize(metadata), earlier={})
+        self._contender = Contender(call.turns)
+
+    def __enter__(self) -> "Execution":
+        return self
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        is_refusal = isinstance(error, Exception) and not isinstance(error, RetryTimeoutError)
+        self._contender.leave(has_decided=error is None or is_refusal)
 
     async def earlier_outcome(self, key: str) -> Outcome[Json] | None:
         """Looks for the key's receipt. The attempt then conflicts with any concurrent repetition."""
@@ -51,42 +65,58 @@ class Execution:
         """Stores the attempt's events. After a conflict, prepares the next attempt and returns None."""
         if self._key is not None:
             return await self._commit_with_receipt(self._key, result)
-        versions = await self.attempt.commit()
-        if versions is None:
-            await self._restart()
+        appended = await self._commit_or_restart()
+        if appended is None:
             return None
-        return Outcome(result, versions)
+        return Outcome(result, appended.versions, partition=appended.partition, sequence=appended.sequence)
 
     async def restart_after(self, error: Exception) -> bool:
         """Prepares the next attempt if inconsistent reads may have caused the decision's exception."""
         if isinstance(error, RetryTimeoutError) or await self.attempt.is_current():
             return False
-        await self._restart()
+        await self._restart(None)
         return True
 
-    async def _restart(self) -> None:
-        await self._call.pause("the streams of the decision keep changing")
+    async def _commit_or_restart(self) -> Appended | None:
+        if self._call.turns.queues:
+            for stream in self.attempt.updated_streams():
+                if self._contender.must_yield(stream):
+                    await self._restart(stream)
+                    return None
+        appended = await self.attempt.commit()
+        if appended is None:
+            await self._restart(self.attempt.contended_stream)
+        return appended
+
+    async def _restart(self, contended_stream: str | None) -> None:
         self.attempt = self.attempt.successor()
+        await self._call.wait_after_conflict(self._contender, contended_stream)
 
     async def _commit_with_receipt(self, key: str, result: object) -> Outcome[Json] | None:
         versions = await self.attempt.pin_versions()
         if key in versions:
             raise ValueError(f"the decision appends to its key {key!r}: give each request a stream of its own")
         receipt = serialize({"fingerprint": self._digest, "result": result, "versions": versions})
-        self.attempt.append(key, [NewEvent(_RECEIPT, receipt)])
-        if await self.attempt.commit() is None:
-            await self._restart()
+        self.attempt.append(key, [NewEvent(RECEIPT, receipt)])
+        appended = await self._commit_or_restart()
+        if appended is None:
             return None
-        return Outcome(parse(receipt)["result"], versions)
+        return Outcome(parse(receipt)["result"], versions, partition=appended.partition, sequence=appended.sequence)
 
     def _outcome_of(self, receipt: Event) -> Outcome[Json]:
         if receipt.name == "$erased":
             raise SierraError(f"ERASED the request {self._key} was completed, but its result is erased")
-        if receipt.name != _RECEIPT:
+        if receipt.name != RECEIPT:
             raise SierraError(f"INVALIDARG {self._key} has other events: give each request a stream of its own")
         if receipt.data["fingerprint"] != self._digest:
             raise KeyReusedError(f"KEYREUSED {self._key} belongs to a request with another fingerprint: use a new key")
-        return Outcome(receipt.data.get("result"), receipt.data["versions"], repeated=True)
+        return Outcome(
+            receipt.data.get("result"),
+            receipt.data["versions"],
+            repeated=True,
+            partition=receipt.partition,
+            sequence=receipt.sequence,
+        )
 
 
 def _digest(fingerprint: str | bytes | None) -> str | None:

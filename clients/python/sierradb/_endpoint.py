@@ -34,6 +34,7 @@ class Endpoint:
     def __init__(self, connection_class: Callable[..., object], options: Mapping[str, Any]) -> None:
         self._connection_class: Callable[..., object] = options.get("connection_class", connection_class)
         self._options = {name: value for name, value in options.items() if not name.startswith(_IGNORED_OPTIONS)}
+        self.tls_options = {name: value for name, value in options.items() if name.startswith("ssl_")}
         self._connect_timeout: float = options.get("socket_connect_timeout") or _CONNECT_SECONDS
         self.reply_timeout: float = min(options.get("socket_timeout") or _REPLY_SECONDS, _MAX_REPLY_SECONDS)
         self.max_connections: int = options.get("max_connections") or _MAX_CONNECTIONS

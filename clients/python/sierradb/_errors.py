@@ -4,6 +4,8 @@ import re
 
 from redis import exceptions
 
+from ._events import Event
+
 
 class SierraError(Exception):
     """An error of the store."""
@@ -38,6 +40,22 @@ class DiskFullError(SierraError):
 
 class KeyReusedError(SierraError):
     """The request key belongs to a request with another fingerprint."""
+
+
+class ProjectionError(SierraError):
+    """A page was rolled back because of `__cause__`. `event` is None if the commit has failed, and not a handler."""
+
+    def __init__(self, message: str, event: Event | None = None) -> None:
+        super().__init__(message)
+        self.event = event
+
+
+class ExpiredError(SierraError):
+    """Events that a read model may need have expired."""
+
+
+class ReadModelTimeoutError(SierraError):
+    """A decision is stored, but the read model does not show the decision yet."""
 
 
 class RetryTimeoutError(SierraError):
@@ -107,7 +125,7 @@ def is_retryable(error: SierraError, *, is_write: bool) -> bool:
     """Returns whether to repeat a request unchanged."""
     if isinstance(error, DiskFullError):
         return not is_write
-    if is_unsupported(error, "RELEASE"):
+    if is_unsupported(error, "RELEASE") or is_unsupported(error, "HOLD"):
         return False
     return error.code in _NOTHING_DONE or is_outcome_unknown(error) or str(error) == f"ERR {_TOO_MANY_CLIENTS}"
 

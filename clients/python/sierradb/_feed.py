@@ -1,18 +1,23 @@
 """Polls of the feed."""
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
-from datetime import timedelta
+from datetime import datetime, timedelta
+from numbers import Real
+from typing import Literal, TypeAlias
 
 from ._call import BLOCK_MILLIS, Call
 from ._deadline import Deadline
 from ._errors import RetryTimeoutError
-from ._events import ROW_FIELDS, Event, decode
+from ._events import EPOCH, ROW_FIELDS, Event, decode
 from ._pool import Pool
-from ._protocol import Argument, Reply, as_map
+from ._protocol import Argument, Command, Reply, as_map, to_millis
 
-POLL_OPTIONS = ("BLOCK", BLOCK_MILLIS, "FIELDS", 1 + len(ROW_FIELDS), "stream_id", *ROW_FIELDS)
+Start: TypeAlias = Literal["start", "latest"] | datetime
+
+MAX_DELAY = timedelta(days=1)
+PAGE_FIELDS = ("FIELDS", 1 + len(ROW_FIELDS), "stream_id", *ROW_FIELDS)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -23,6 +28,10 @@ class Filter:
     names: Sequence[str] = ()
     erasures: bool = False
     version: int = 0
+
+    def __post_init__(self) -> None:
+        if isinstance(self.prefixes, Iterator):  # only the first poll would see the prefixes
+            object.__setattr__(self, "prefixes", tuple(self.prefixes))
 
 
 ALL_EVENTS = Filter()
@@ -39,11 +48,19 @@ class Page:
 
 
 class Delay(Exception):
-    """Raised by a handler to receive its event again after a time, at most a day."""
+    """Raised by a handler to receive its event again after a timedelta or a number of seconds, at most a day."""
 
-    def __init__(self, after: timedelta, reason: str) -> None:
+    def __init__(self, after: timedelta | float, reason: str) -> None:
         super().__init__(reason)
-        self.after = after
+        self.after = after if isinstance(after, timedelta) else _delay_of(after)
+
+
+def _delay_of(seconds: object) -> timedelta:
+    if isinstance(seconds, bool) or not isinstance(seconds, Real):
+        raise TypeError(f"Delay needs a timedelta or a number of seconds, not {seconds!r}")
+    if math.isnan(seconds):
+        raise ValueError("Delay needs a number of seconds, not NaN")
+    return timedelta(seconds=max(0, min(float(seconds), MAX_DELAY.total_seconds())))
 
 
 class Park(Exception):
@@ -52,9 +69,9 @@ class Park(Exception):
 
 def filter_arguments(filter: Filter) -> list[Argument]:
     arguments: list[Argument] = []
-    for prefix in _as_sequence(filter.prefixes):
+    for prefix in as_sequence(filter.prefixes):
         arguments += ["STREAMPREFIX", prefix]
-    if names := _as_sequence(filter.names):
+    if names := as_sequence(filter.names):
         arguments += ["NAMES", len(names), *names]
     if filter.erasures:
         arguments.append("ERASURES")
@@ -63,8 +80,16 @@ def filter_arguments(filter: Filter) -> list[Argument]:
     return arguments
 
 
-def _as_sequence(values: Sequence[str]) -> Sequence[str]:
+def as_sequence(values: Sequence[str]) -> Sequence[str]:
     return [values] if isinstance(values, str) else values
+
+
+def start_arguments(start: Start) -> Command:
+    if isinstance(start, datetime) and start.utcoffset() is not None:
+        return "FROM", "TIME", to_millis(start - EPOCH)
+    if start not in ("start", "latest"):
+        raise ValueError(f'start must be "start", "latest" or a datetime with a time zone, not {start!r}')
+    return ("FROM", "LATEST") if start == "latest" else ()
 
 
 def decode_page(reply: Reply) -> Page:
@@ -77,12 +102,18 @@ class Follower:
     """A consumer that keeps its own position."""
 
     def __init__(
-        self, pool: Pool, token: str, filter: Filter, name: str | None, is_stopped: Callable[[], bool]
+        self,
+        pool: Pool,
+        token: str,
+        filter: Filter,
+        name: str | None,
+        is_stopped: Callable[[], bool],
+        start: Start = "start",
     ) -> None:
         self._pool = pool
-        self._token = token or ""
+        self.token = token or ""
         self._until_stopped = Deadline(math.inf, is_stopped)
-        self._options = filter_arguments(filter)
+        self._options = [*start_arguments(start), *filter_arguments(filter)]
         if name is not None:
             self._options += ["NAME", name]
 
@@ -90,9 +121,11 @@ class Follower:
         """Returns the next page, or None after a stop."""
         call = Call(self._pool, self._until_stopped, is_consumer=True)
         try:
-            (reply,) = await call.send([("EFEED", "AFTER", self._token, *self._options, *POLL_OPTIONS)])
+            (reply,) = await call.send(
+                [("EFEED", "AFTER", self.token, *self._options, "BLOCK", BLOCK_MILLIS, *PAGE_FIELDS)]
+            )
         except RetryTimeoutError:
             return None
         page = decode_page(reply)
-        self._token = page.token
+        self.token = page.token
         return page

@@ -1,31 +1,31 @@
 """The protocol of a consumer group's member."""
 
-import inspect
 import math
 import os
 import secrets
 import socket
 from collections.abc import Callable
 from dataclasses import dataclass
-from datetime import datetime
-from typing import Literal, TypeAlias
+from typing import TypeAlias
 
-from ._batch import Batch
-from ._call import Call, log
-from ._deadline import Deadline
+from ._call import BLOCK_MILLIS, Call, log
+from ._deadline import Deadline, require_seconds
 from ._errors import RetryTimeoutError, SierraError, is_unsupported
-from ._events import EPOCH, Event
-from ._feed import POLL_OPTIONS, Filter, decode_page, filter_arguments
+from ._events import Event
+from ._feed import PAGE_FIELDS, Filter, Start, decode_page, filter_arguments, start_arguments
+from ._group import Group, is_superseded
 from ._pool import Pool
-from ._protocol import Argument, Command, Reply, to_millis
+from ._protocol import Argument, Command, Reply
+from ._schedule import Schedule
+from ._shortcut import Shortcut
 
 Handler: TypeAlias = Callable[[Event], object]
-Start: TypeAlias = Literal["start", "latest"] | datetime
 
 EXTENSION_INTERVAL_SECONDS = 1
 _EXTENSION_MILLIS = 30_000
 _REQUEST_SECONDS = 5  # for extending and leaving
 _PAGE_EVENTS = 100
+_HOLDING_BLOCK_MILLIS = 50  # a held stream continues only with the next poll
 
 
 @dataclass(frozen=True)
@@ -37,14 +37,13 @@ class WorkOptions:
     max_deliveries: int | None
     timeout: float | None
     concurrency: int
+    grace: float
 
     def __post_init__(self) -> None:
-        has_zone = isinstance(self.start, datetime) and self.start.utcoffset() is not None
-        if not has_zone and self.start not in ("start", "latest"):
-            raise ValueError(f'start must be "start", "latest" or a datetime with a time zone, not {self.start!r}')
+        require_seconds("grace", self.grace)
         if self.max_deliveries and self.max_deliveries not in range(2, 1001):
             raise ValueError(f"max_deliveries must be from 2 to 1000, not {self.max_deliveries!r}")
-        if self.timeout is not None and not self.timeout > 0:
+        if self.timeout is not None and not require_seconds("timeout", self.timeout):
             raise ValueError(f"timeout must be a positive number of seconds, not {self.timeout}")
         if self.concurrency < 1:
             raise ValueError(f"concurrency must be at least 1, not {self.concurrency}")
@@ -56,13 +55,8 @@ def require_handler(handler: Handler | None) -> Handler:
     return handler
 
 
-def refuse_generator(result: object) -> None:
-    if inspect.isgenerator(result) or inspect.isasyncgen(result):
-        raise TypeError("the function has returned a generator, whose code would never run: remove its yield")
-
-
 class Member:
-    """A member of a consumer group. Each poll settles the previous batch."""
+    """A member of a consumer group. Each poll settles the previous page."""
 
     def __init__(
         self, pool: Pool, group: str, name: str | None, options: WorkOptions, is_stopped: Callable[[], bool]
@@ -72,44 +66,66 @@ class Member:
         self._group = group
         self._name = _unique_name() if name is None else name
         self._is_stop_requested = is_stopped
-        self._has_stopped = False
+        self._grace_period: Deadline | None = None
+        self._is_polling = False
+        self._is_superseded = False
+        self._hold = Shortcut()
+        self._selection = (*start_arguments(options.start), *filter_arguments(options.filter))
+        self._unchecked_limit = options.max_deliveries
         self._delivery_limit: Command = ("MAXDELIVERIES", options.max_deliveries) if options.max_deliveries else ()
-        self._batch = Batch([], "", options.timeout)
+        self.schedule = Schedule(options.concurrency, options.timeout)
 
     def stop(self) -> None:
-        self._has_stopped = True
+        if self._grace_period is None:
+            self._grace_period = Deadline(self.options.grace)
+
+    def stop_without_grace(self) -> None:
+        self._grace_period = Deadline(0)
 
     def is_stopped(self) -> bool:
-        return self._has_stopped or self._is_stop_requested()
+        if self._is_stop_requested():
+            self.stop()
+        return self._grace_period is not None
 
-    async def poll(self) -> Batch | None:
-        """Returns the next batch, or None after a stop."""
-        count = max(_PAGE_EVENTS, self.options.concurrency)
+    def grace_left(self) -> float:
+        """Returns the seconds until running handlers are interrupted, which is infinity before a stop."""
+        return self._grace_period.remaining() if self.is_stopped() and self._grace_period else math.inf
+
+    async def poll_if_ready(self) -> bool:
+        """Settles the page and loads the next. Returns False if the page must wait for its handlers."""
+        group = Group(self._pool, self._group, self.is_stopped)
+        if self.is_stopped() or not self.schedule.try_seal(can_hold=self._hold.is_available()):
+            return False
         try:
-            reply = await self._settle(Deadline(math.inf, self.is_stopped), "COUNT", count, *POLL_OPTIONS)
+            await self._poll(Deadline(math.inf, self.is_stopped), self.schedule.holds())
         except RetryTimeoutError:
-            return None
-        self._delivery_limit = ()  # the group now exists
-        page = decode_page(reply)
-        self._batch = Batch(page.events, page.token, self.options.timeout)
-        return self._batch
+            return True  # the worker has stopped
+        if self._is_superseded:
+            await group.wait_for_rollback(self.options.filter.version)
+            self._is_superseded = self.is_stopped()
+        elif self._unchecked_limit is not None:
+            await group.compare_delivery_limit(self._unchecked_limit)
+            self._unchecked_limit = None
+        return True
 
     async def extend(self) -> None:
-        """Keeps the current batch from timing out, or abandons the batch if the group has removed this member."""
-        batch = self._batch
-        if not batch.needs_extension():
+        """Keeps the member from timing out, or abandons the page if the group has removed this member."""
+        if not self._needs_extension():
             return
-        call = Call(self._pool, Deadline(_REQUEST_SECONDS, lambda: not batch.needs_extension()), is_consumer=True)
+        call = Call(self._pool, Deadline(_REQUEST_SECONDS, lambda: not self._needs_extension()), is_consumer=True)
         try:
             (is_member,) = await call.send([("EGROUP", self._group, "EXTEND", self._name, _EXTENSION_MILLIS)])
         except SierraError as error:
-            if batch.needs_extension():
+            if self._needs_extension():
                 log.warning("cannot extend the page, so another member may also receive its events: %s", error)
             return
         if not is_member:
-            batch.abandon()
+            self.schedule.abandon()
 
     async def leave(self) -> None:
+        await self._settle_outcomes()
+        if self._is_superseded:
+            return  # the group has removed this member, and a poll could roll the filter back
         try:
             try:
                 await self._settle(Deadline(_REQUEST_SECONDS), "LEAVE")
@@ -119,6 +135,39 @@ class Member:
                 await self._settle(Deadline(_REQUEST_SECONDS), "LEAVE")  # the pool has moved on from a silent node
         except SierraError as error:
             log.warning("cannot leave the group %r, so its last page may be delivered again: %s", self._group, error)
+
+    def _needs_extension(self) -> bool:
+        return self.schedule.is_running() and not self._is_polling and not self._is_superseded
+
+    async def _settle_outcomes(self) -> None:
+        deadline = Deadline(_REQUEST_SECONDS)
+        try:
+            while self.schedule.has_outcomes() and not self._is_superseded:
+                self.schedule.decline_rest()
+                await self._poll(deadline, self.schedule.holds() if self._hold.is_available() else [])
+        except SierraError as error:
+            log.warning("the group %r may deliver some handled events again: %s", self._group, error)
+
+    async def _poll(self, deadline: Deadline, holds: list[Argument]) -> None:
+        count = max(_PAGE_EVENTS, self.options.concurrency)
+        block = _HOLDING_BLOCK_MILLIS if holds else BLOCK_MILLIS
+        self._is_polling = True
+        try:
+            page = decode_page(await self._settle(deadline, *holds, "COUNT", count, "BLOCK", block, *PAGE_FIELDS))
+        except SierraError as error:
+            if holds and is_unsupported(error, "HOLD"):
+                log.info("slow handlers delay their whole page until all nodes run 0.9.0")
+                self._hold.suspend()
+                self.schedule.reopen()
+            elif is_superseded(error, self.options.filter.version):
+                self._is_superseded = True
+            else:
+                raise
+        else:
+            self._delivery_limit = ()  # the group now exists
+            self.schedule.load(page.events, page.token)
+        finally:
+            self._is_polling = False
 
     async def _settle(self, deadline: Deadline, *arguments: Argument) -> Reply:
         """Polls, and replaces the options that servers before 0.8.0 refuse."""
@@ -151,17 +200,10 @@ class Member:
             "GROUP",
             self._group,
             self._name,
-            *self._batch.settlement(can_release=can_release),
+            *self.schedule.settlement(can_release=can_release),
             *self._delivery_limit,
-            *_start_arguments(self.options.start),
-            *filter_arguments(self.options.filter),
+            *self._selection,
         )
-
-
-def _start_arguments(start: Start) -> Command:
-    if isinstance(start, datetime):
-        return "FROM", "TIME", to_millis(start - EPOCH)
-    return ("FROM", "LATEST") if start == "latest" else ()
 
 
 def _unique_name() -> str:

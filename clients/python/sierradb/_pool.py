@@ -7,20 +7,32 @@ import re
 import threading
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Sequence
+from collections.abc import AsyncIterator, Sequence
+from contextlib import asynccontextmanager
+from contextvars import ContextVar
+from typing import Any, ClassVar
 
 import redis
 
+from ._blocking import refuse_async, resolve
 from ._connection import AsyncConnection, BlockingConnection, Connection
-from ._deadline import Deadline
+from ._deadline import STOP_POLL_SECONDS, Deadline
 from ._endpoint import Endpoint
 from ._errors import SierraError, is_retryable, translate
+from ._permits import Permits
 from ._protocol import contains
 from ._shortcut import Shortcut
+from ._signal import AsyncSignal, BlockingSignal, Signal
+from ._tls import TlsContexts
+from ._turns import Turns
 
 _HANDSHAKE_SECONDS = 5
 _TRUSTED_IDLE_SECONDS = 0.01  # connections in constant use skip the system call that checks them
 _MAX_SLOTS = 1000  # before version 8, redis-py has a default limit of 2**31 connections
+_CONCURRENT_HANDSHAKES = 4  # for each node
+_LEAVE_SECONDS = 20  # how long `close` waits for a consumer after its grace period
+
+_is_inside_consumer = ContextVar("sierradb_is_inside_consumer", default=False)
 
 
 class Pool(ABC):
@@ -28,6 +40,8 @@ class Pool(ABC):
 
     Slots limit the number of concurrent requests. Consumers take no slot, so their polls never delay a decision.
     """
+
+    is_async: ClassVar[bool]
 
     def __init__(self, endpoints: Sequence[Endpoint]) -> None:
         self.endpoints = endpoints
@@ -38,16 +52,24 @@ class Pool(ABC):
         self._slot_count = min(endpoints[0].max_connections, _MAX_SLOTS)
         self._owner: object = None
         self._idle: list[list[Connection]] = []
+        self._consumers: dict[Signal, float] = {}  # the end and the grace period of each worker and projection
+        self._handshake_timeouts = [0] * len(endpoints)
+        self._silent_since: dict[int, float] = {}
 
-    def require_open(self) -> None:
-        if self.is_closed:
+    def require_open(self, *, for_consumer: bool = False) -> None:
+        """A closed store still serves the calls of running handlers, but starts no consumer."""
+        if self.is_closed and (for_consumer or not self._consumers):
             raise SierraError("CLOSED the store is closed")
 
     def adopt(self) -> None:
-        """Forgets the connections and slots of another process or event loop."""
+        """Forgets the connections, slots and locks of another process or event loop."""
         owner = self._current_owner()
         if owner != self._owner:
             self._idle = [[] for _ in self.endpoints]
+            self._handshakes = [Permits(_CONCURRENT_HANDSHAKES) for _ in self.endpoints]
+            self._tls = TlsContexts()
+            self._consumers = {}
+            self.turns = Turns(self.new_signal)
             self._reset_slots()
             self._owner = owner
 
@@ -55,28 +77,71 @@ class Pool(ABC):
         return (node + 1) % len(self.endpoints)
 
     async def acquire(self, node: int, deadline: Deadline) -> Connection:
-        while connection := self._take_idle(node):
-            if time.monotonic() - connection.idle_since < _TRUSTED_IDLE_SECONDS or connection.is_alive():
-                return connection
-            await connection.close()
-        endpoint = self.endpoints[node]
-        return await self._open(endpoint, deadline.within(min(_HANDSHAKE_SECONDS, endpoint.reply_timeout)))
+        return await self._reuse(node) or await self._open_in_turn(node, deadline)
 
     async def release(self, node: int, connection: Connection) -> None:
         connection.idle_since = time.monotonic()
         self._idle[node].append(connection)
-        if self.is_closed:
+        if self.is_closed and not self._consumers:
             await self._close_idle(node)
+
+    def on_answer(self, node: int) -> None:
+        self._silent_since.pop(node, None)
+
+    def on_cancellation(self, node: int, sent_at: float) -> None:
+        """Measures a node's silence across calls, because each caller may give up before the reply timeout."""
+        if time.monotonic() - self._silent_since.setdefault(node, sent_at) >= self.endpoints[node].reply_timeout:
+            self._move_from(node)
 
     async def abandon(self, node: int) -> None:
         """Moves away from an unreachable node, whose other connections are probably broken too."""
-        if self.preferred_node == node:
-            self.preferred_node = self.node_after(node)
+        self._move_from(node)
         await self._close_idle(node)
+
+    async def sleep_until(self, deadline: Deadline) -> bool:
+        """Returns False after a stop."""
+        while seconds := deadline.remaining():
+            await self.sleep(min(seconds, STOP_POLL_SECONDS))
+        return not deadline.is_stopped()
+
+    @asynccontextmanager
+    async def running_handlers(self, grace: float) -> AsyncIterator[None]:
+        """Keeps the store usable, and makes `close` wait, until a worker or a projection has ended."""
+        self.adopt()
+        ended = self.new_signal()
+        self._consumers[ended] = grace
+        was_inside = _is_inside_consumer.get()
+        _is_inside_consumer.set(True)
+        try:
+            yield
+        finally:
+            _is_inside_consumer.set(was_inside)
+            self._consumers.pop(ended, None)
+            ended.set()
+            if self.is_closed:
+                await self._close_all_idle()
 
     async def close(self) -> None:
         self.adopt()
         self.is_closed = True
+        if not _is_inside_consumer.get():  # a handler, or a signal handler in its thread, would wait for itself
+            for ended, grace in self._consumers.copy().items():
+                await ended.wait(grace + _LEAVE_SECONDS)
+        await self._close_all_idle()
+
+    def _move_from(self, node: int) -> None:
+        if self.preferred_node == node:
+            self.preferred_node = self.node_after(node)
+            self._silent_since.clear()
+
+    async def _reuse(self, node: int) -> Connection | None:
+        while connection := self._take_idle(node):
+            if time.monotonic() - connection.idle_since < _TRUSTED_IDLE_SECONDS or connection.is_alive():
+                return connection
+            await connection.close()
+        return None
+
+    async def _close_all_idle(self) -> None:
         for node in range(len(self.endpoints)):
             await self._close_idle(node)
 
@@ -90,7 +155,26 @@ class Pool(ABC):
         while connection := self._take_idle(node):
             await connection.close()
 
+    async def _open_in_turn(self, node: int, deadline: Deadline) -> Connection:
+        handshakes = self._handshakes[node]
+        earlier_timeouts = self._handshake_timeouts[node]
+        while not await handshakes.take(self.new_signal, deadline.next_check()):
+            pass
+        try:
+            if connection := await self._reuse(node):
+                return connection
+            if self._handshake_timeouts[node] != earlier_timeouts:
+                raise ConnectionError("the node does not answer new connections")
+            return await self._open(self.endpoints[node], deadline)
+        except (TimeoutError, redis.TimeoutError):
+            if deadline.remaining():
+                self._handshake_timeouts[node] += 1
+            raise
+        finally:
+            handshakes.give_back()
+
     async def _open(self, endpoint: Endpoint, deadline: Deadline) -> Connection:
+        deadline = deadline.within(min(_HANDSHAKE_SECONDS, endpoint.reply_timeout))
         connection = self._create(endpoint, deadline.timeout())
         try:
             await connection.open(deadline)
@@ -109,6 +193,13 @@ class Pool(ABC):
 
     @abstractmethod
     async def sleep(self, seconds: float) -> None: ...
+
+    @abstractmethod
+    def new_signal(self) -> Signal: ...
+
+    @abstractmethod
+    async def result_of(self, returned: object) -> Any:
+        """Awaits what a function of the application has returned. A blocking pool refuses awaitables."""
 
     @abstractmethod
     def _reset_slots(self) -> None: ...
@@ -134,6 +225,7 @@ async def _has_safe_multi(connection: Connection, deadline: Deadline) -> bool:
 
 
 class BlockingPool(Pool):
+    is_async = False
     _slots: queue.SimpleQueue[None]  # much faster than threading.Semaphore
 
     def __init__(self, endpoints: Sequence[Endpoint]) -> None:
@@ -153,6 +245,13 @@ class BlockingPool(Pool):
     async def sleep(self, seconds: float) -> None:
         time.sleep(seconds)
 
+    def new_signal(self) -> Signal:
+        return BlockingSignal()
+
+    async def result_of(self, returned: object) -> Any:
+        refuse_async(returned)
+        return returned
+
     def _reset_slots(self) -> None:
         slots: queue.SimpleQueue[None] = queue.SimpleQueue()
         for _ in range(self._slot_count):
@@ -163,28 +262,30 @@ class BlockingPool(Pool):
         return os.getpid()
 
     def _create(self, endpoint: Endpoint, timeout: float) -> Connection:
-        return BlockingConnection(endpoint, timeout)
+        return BlockingConnection(endpoint, timeout, self._tls)
 
 
 class AsyncPool(Pool):
-    _slots: asyncio.Semaphore
+    is_async = True
+    _slots: Permits
 
     async def take_slot(self, timeout: float) -> bool:
-        if not self._slots.locked():
-            return await self._slots.acquire()
-        try:
-            return await asyncio.wait_for(self._slots.acquire(), timeout)
-        except asyncio.TimeoutError:
-            return False
+        return await self._slots.take(AsyncSignal, timeout)
 
     def return_slot(self) -> None:
-        self._slots.release()
+        self._slots.give_back()
 
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
 
+    def new_signal(self) -> Signal:
+        return AsyncSignal()
+
+    async def result_of(self, returned: object) -> Any:
+        return await resolve(returned)
+
     def _reset_slots(self) -> None:
-        self._slots = asyncio.Semaphore(self._slot_count)
+        self._slots = Permits(self._slot_count)
 
     def _current_owner(self) -> object:
         loop = asyncio.get_running_loop()
@@ -194,4 +295,4 @@ class AsyncPool(Pool):
         return loop
 
     def _create(self, endpoint: Endpoint, timeout: float) -> Connection:
-        return AsyncConnection(endpoint, timeout)
+        return AsyncConnection(endpoint, timeout, self._tls)

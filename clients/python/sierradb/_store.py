@@ -10,14 +10,17 @@ from redis.asyncio import Redis as AsyncRedis
 
 from . import _reads, _writes
 from ._base_store import BaseStore, S
-from ._blocking import NEEDS_ASYNC_STORE, refuse_async, run
+from ._blocking import NEEDS_ASYNC_STORE, refuse_async, refuse_generator, run
 from ._decision import Execution, Outcome
 from ._endpoint import Endpoint
 from ._events import Event, NewEvent
-from ._feed import ALL_EVENTS, Filter, Follower, Page
+from ._feed import ALL_EVENTS, Filter, Follower, Page, Start
 from ._json import Json
-from ._member import Handler, Member, Start, WorkOptions, require_handler
+from ._member import Handler, Member, WorkOptions, require_handler
+from ._projection import Projection, ProjectionHandler, ProjectOptions
+from ._read_model_wait import ReadModelWait
 from ._reads import Range
+from ._session import Db
 from ._transaction import Transaction
 from ._worker import Worker
 
@@ -45,7 +48,7 @@ class Store(BaseStore):
         self.close()
 
     def close(self) -> None:
-        """Closes the connections, and stops `follow` and `work`. Running calls finish, and new calls fail."""
+        """Stops all consumers, waits for their handlers, and closes the connections. Running calls finish."""
         run(self._pool.close())
 
     def append(self, stream: str, event: NewEvent, *more: NewEvent, expected: int | None = None) -> int:
@@ -117,20 +120,22 @@ class Store(BaseStore):
         Raises:
             KeyReusedError: The key belongs to a request with another fingerprint.
         """
-        execution = Execution(self._new_call(), key, fingerprint, metadata)
-        while True:
-            if key is not None and (outcome := run(execution.earlier_outcome(key))):
-                return outcome
-            try:
-                with execution.attempt as attempt:
-                    result = decision(Transaction(attempt))
-            except Exception as error:
-                if run(execution.restart_after(error)):
-                    continue
-                raise
-            refuse_async(result)
-            if outcome := run(execution.commit(result)):
-                return outcome
+        with Execution(self._new_call(), key, fingerprint, metadata) as execution:
+            while True:
+                if key is not None and (outcome := run(execution.earlier_outcome(key))):
+                    return outcome
+                try:
+                    with execution.attempt as attempt:
+                        result = decision(Transaction(attempt))
+                except Exception as error:
+                    if run(execution.restart_after(error)):
+                        continue
+                    raise
+                refuse_async(result)
+                if attempt.is_unused():  # otherwise the decision has run, and a generator is only its result
+                    refuse_generator(result)
+                if outcome := run(execution.commit(result)):
+                    return outcome
 
     def follow(
         self,
@@ -138,15 +143,56 @@ class Store(BaseStore):
         filter: Filter = ALL_EVENTS,
         *,
         name: str | None = None,
+        start: Start = "start",
         stop: threading.Event | None = None,
     ) -> Iterator[Page]:
         """Yields the pages after a token until `stop` is set. An idle store yields empty pages.
 
         With a `name`, the server reports the consumer's lag in its metrics and its console.
+        An empty token begins at `start`: "start", "latest" or a time.
         """
-        follower = Follower(self._pool, token, filter, name, self._stop_condition(stop))
+        follower = Follower(self._pool, token, filter, name, self._stop_condition(stop), start)
         while page := run(follower.poll()):
             yield page
+
+    def project(
+        self,
+        name: str,
+        db: Db,
+        handler: ProjectionHandler,
+        filter: Filter = ALL_EVENTS,
+        *,
+        on_deletion: ProjectionHandler | None = None,
+        allow_expired: bool = False,
+        until_caught_up: bool = False,
+        stop: threading.Event | None = None,
+    ) -> None:
+        """Applies each event exactly once to a SQL read model, until `stop` is set. Any number of instances can run.
+
+        Args:
+            name: Identifies the checkpoint in the table `sierradb_read_models`, and the lag in the server's metrics.
+            db: A connection of sqlite3 or psycopg, a pool of psycopg, or a function that opens a connection.
+            handler: Receives a connection inside the page's transaction, and an event of the application.
+                A page can be rolled back and repeated, so the handler must have no other effects.
+            on_deletion: Like `handler`, for the tombstones `StreamErased` and `StreamTrimmed`. Part of the filter.
+            allow_expired: Skips expired events instead of raising `ExpiredError`.
+            until_caught_up: Returns once the read model has reached the end of the feed.
+
+        Raises:
+            ProjectionError: A handler has failed, and its page is rolled back.
+            ExpiredError: Events under the filter's prefixes have expired before the read model has passed them.
+            DivergedError: A restore has removed events that the read model has passed.
+        """
+        options = ProjectOptions(handler, filter, on_deletion, allow_expired, until_caught_up)
+        run(Projection(self._pool, name, db, options, self._stop_condition(stop)).run())
+
+    def wait_for(self, name: str, db: Db, outcome: Outcome[T], timeout: float = 5) -> None:
+        """Waits until a read model shows a decision, whichever process runs `project`.
+
+        Raises:
+            ReadModelTimeoutError: The read model has not passed the decision's events within `timeout` seconds.
+        """
+        ReadModelWait(self._pool, name, db, outcome, timeout).block()
 
     def work(
         self,
@@ -159,6 +205,7 @@ class Store(BaseStore):
         max_deliveries: int | None = None,
         timeout: float | None = None,
         concurrency: int = 1,
+        grace: float = 10,
         stop: threading.Event | None = None,
     ) -> None:
         """Handles a group's events at least once, until `stop` is set.
@@ -169,12 +216,13 @@ class Store(BaseStore):
                 See also `Delay` and `Park`.
             start: Where a new group starts: "start", "latest" or a time.
             max_deliveries: After how many failures a new group parks an event.
-            timeout: The seconds for one event. A late handler's event is rejected once the handler returns, and
-                can meanwhile move to another member. See `time_left`.
-            concurrency: The number of threads that handle different streams, including the calling thread.
+            timeout: The seconds for one event. A late handler's event is rejected once the handler returns.
+                See `time_left`.
+            concurrency: The number of threads that handle different streams. With 1, that is the calling thread.
+            grace: The seconds for which running handlers can continue after a stop. See `time_left`.
         """
         if inspect.iscoroutinefunction(handler):
             raise TypeError(NEEDS_ASYNC_STORE)
-        options = WorkOptions(filter, start, max_deliveries, timeout, concurrency)
+        options = WorkOptions(filter, start, max_deliveries, timeout, concurrency, grace)
         member = Member(self._pool, group, name, options, self._stop_condition(stop))
-        Worker(member, require_handler(handler)).run()
+        run(Worker(self._pool, member, require_handler(handler)).run())

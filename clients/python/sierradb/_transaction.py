@@ -1,12 +1,20 @@
 """The interface through which a decision reads and writes."""
 
-from datetime import timedelta
+import asyncio
+import inspect
+from collections.abc import Callable, Coroutine
+from datetime import datetime, timedelta
+from typing import Any, TypeVar
 
 from ._attempt import Attempt
-from ._blocking import run
+from ._blocking import resolve, run
 from ._errors import SierraError
 from ._events import Event, NewEvent
 from ._reads import Range
+
+T = TypeVar("T")
+
+_NOT_AWAITED = "the decision has not awaited a read: declare it with async def, and write await tx.read(...)"
 
 
 class _BaseTransaction:
@@ -18,10 +26,15 @@ class _BaseTransaction:
         self._require_open()
         self._attempt.append(stream, events)
 
-    def set_deadline(self, stream: str, after: timedelta, event: NewEvent) -> None:
-        """Makes the server append an event later, unless the stream gets another event first."""
+    def set_deadline(self, stream: str, after: timedelta | datetime, event: NewEvent) -> None:
+        """Makes the server append an event after a duration or at a time, unless the stream changes first."""
         self._require_open()
         self._attempt.set_deadline(stream, after, event)
+
+    def cancel_deadline(self, stream: str) -> None:
+        """Cancels the stream's deadline, if it has one, without appending an event."""
+        self._require_open()
+        self._attempt.cancel_deadline(stream)
 
     def _require_open(self) -> None:
         if self._attempt.is_finished:
@@ -55,13 +68,61 @@ class Transaction(_BaseTransaction):
 class AsyncTransaction(_BaseTransaction):
     """The `Transaction` of an `AsyncStore`. Only reads are awaited."""
 
-    async def read(
+    def __init__(self, attempt: Attempt) -> None:
+        super().__init__(attempt)
+        self._reads: list[Coroutine[Any, Any, object]] = []
+        self._has_failed_read = False
+
+    def read(
         self, stream: str, *, after: int | None = None, last: int | None = None, allow_trimmed: bool = False
-    ) -> list[Event]:
+    ) -> Coroutine[Any, Any, list[Event]]:
         """Returns the stored events. See `Transaction.read`."""
-        (events,) = await self._attempt.read([Range.of(stream, after, last)], allow_trimmed)
+        return self._track(self._read_one(Range.of(stream, after, last), allow_trimmed))
+
+    def read_many(self, *streams: str, allow_trimmed: bool = False) -> Coroutine[Any, Any, list[list[Event]]]:
+        """Reads several streams in one round trip, and returns the events of each."""
+        return self._track(self._read([Range.of(stream) for stream in streams], allow_trimmed))
+
+    def _track(self, read: Coroutine[Any, Any, T]) -> Coroutine[Any, Any, T]:
+        self._reads.append(read)
+        return read
+
+    async def _read_one(self, wanted: Range, allow_trimmed: bool) -> list[Event]:
+        (events,) = await self._read([wanted], allow_trimmed)
         return events
 
-    async def read_many(self, *streams: str, allow_trimmed: bool = False) -> list[list[Event]]:
-        """Reads several streams in one round trip, and returns the events of each."""
-        return await self._attempt.read([Range.of(stream) for stream in streams], allow_trimmed)
+    async def _read(self, ranges: list[Range], allow_trimmed: bool) -> list[list[Event]]:
+        try:
+            return await self._attempt.read(ranges, allow_trimmed)
+        except BaseException:
+            self._has_failed_read = True
+            raise
+
+    async def _require_awaited_reads(self, *, allow_running: bool) -> None:
+        """After a failure, awaited reads may still run, because `asyncio.gather` does not wait for the others."""
+        if all(inspect.getcoroutinestate(read) == inspect.CORO_CLOSED for read in self._reads):
+            return
+        await asyncio.sleep(0)  # lets a read end that the decision has canceled
+        is_forgotten = False
+        for read in self._reads:
+            state = inspect.getcoroutinestate(read)
+            if state == inspect.CORO_CREATED:
+                read.close()
+                is_forgotten = True
+            elif state == inspect.CORO_SUSPENDED and not allow_running:
+                is_forgotten = True
+        if is_forgotten:
+            raise TypeError(_NOT_AWAITED)
+
+
+async def run_async_decision(decision: Callable[[AsyncTransaction], object], attempt: Attempt) -> object:
+    """Replaces the decision's result or refusal with a TypeError if either may rest on a read that was not awaited."""
+    tx = AsyncTransaction(attempt)
+    try:
+        result = await resolve(decision(tx))
+    except Exception as error:
+        if not isinstance(error, SierraError):
+            await tx._require_awaited_reads(allow_running=True)
+        raise
+    await tx._require_awaited_reads(allow_running=tx._has_failed_read)
+    return result

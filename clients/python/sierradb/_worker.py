@@ -2,119 +2,82 @@
 
 import queue
 import threading
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
-from contextvars import ContextVar, copy_context
 
-from ._batch import Batch
-from ._blocking import refuse_async, run
-from ._deadline import Deadline
+from ._base_worker import BaseWorker
+from ._blocking import refuse_async, refuse_generator, run, start_thread
 from ._events import Event
-from ._member import EXTENSION_INTERVAL_SECONDS, Handler, Member, refuse_generator
-
-_handler_deadline: ContextVar[Deadline | None] = ContextVar("sierradb_handler_deadline", default=None)
-
-
-def time_left() -> float | None:
-    """Returns the seconds until the running handler times out, or None if there is no timeout.
-
-    Python cannot interrupt a thread. A handler of `Store.work` therefore passes this value to its blocking calls, or
-    calls this function between its steps.
-
-    Raises:
-        TimeoutError: The handler has timed out.
-    """
-    deadline = _handler_deadline.get()
-    if deadline is None:
-        return None
-    if seconds := deadline.remaining():
-        return seconds
-    raise TimeoutError("the handler has timed out")
+from ._member import EXTENSION_INTERVAL_SECONDS, Handler, Member
+from ._pool import Pool
 
 
-@contextmanager
-def handler_timeout(seconds: float | None) -> Iterator[None]:
-    token = _handler_deadline.set(None if seconds is None else Deadline(seconds))
-    try:
-        yield
-    finally:
-        _handler_deadline.reset(token)
+class Worker(BaseWorker):
+    """Handles events in the calling thread. With concurrency, that thread only polls, so no handler can block it."""
 
-
-class Worker:
-    """Handles events in the calling thread, and in `concurrency - 1` further threads."""
-
-    def __init__(self, member: Member, handler: Handler) -> None:
-        self._member = member
-        self._handler = handler
-        self._assistants: list[threading.Thread] = []
-        self._batches: queue.Queue[Batch | None] = queue.Queue()
-        self._fatal_error: BaseException | None = None
+    def __init__(self, pool: Pool, member: Member, handler: Handler) -> None:
+        super().__init__(pool, member, handler)
+        self._threads: list[threading.Thread] = []
+        self._begun: queue.SimpleQueue[Event | None] = queue.SimpleQueue()
         self._done = threading.Event()
 
-    def run(self) -> None:
-        extender = _start_thread(self._keep_extending, "sierradb-extender")
+    async def _work(self) -> None:
+        extender = start_thread(self._keep_extending, "sierradb-extender")
         try:
-            for number in range(1, self._member.options.concurrency):
-                self._assistants.append(_start_thread(self._assist, f"sierradb-handler-{number}"))
-            while batch := run(self._member.poll()):
-                for _ in range(min(len(self._assistants), batch.size - 1)):
-                    self._batches.put(batch)
-                self._drain(batch)
-                self._batches.join()
+            if self._member.options.concurrency > 1:
+                for number in range(self._member.options.concurrency):
+                    self._threads.append(start_thread(self._assist, f"sierradb-handler-{number}"))
+            await self._serve()
         finally:
-            self._shut_down()
+            await self._shut_down()
             extender.join()
-        if self._fatal_error is not None:
-            raise self._fatal_error
 
-    def _shut_down(self) -> None:
+    async def _shut_down(self) -> None:
         self._member.stop()
-        for _ in self._assistants:
-            self._batches.put(None)
+        for _ in self._threads:
+            self._begun.put(None)
         try:
-            for thread in self._assistants:
-                thread.join()
+            if self._threads:
+                await self._wait_for_grace()
+                await self._wait_for_cleanup()
         finally:
+            self._member.stop_without_grace()
             self._done.set()
-        run(self._member.leave())
+            await self._member.leave()
+
+    def _start(self, event: Event) -> None:
+        if self._threads:
+            self._begun.put(event)
+        else:
+            self._drain(event)
 
     def _assist(self) -> None:
-        while batch := self._batches.get():
+        while event := self._begun.get():
+            self._drain(event)
+            self._progress.set()
+
+    def _drain(self, event: Event | None) -> None:
+        while event:
             try:
-                self._drain(batch)
+                self._handle(event)
             except BaseException as error:
-                self._fatal_error = error
-                self._member.stop()
-            finally:
-                self._batches.task_done()
+                self._fail(error)
+            self._schedule.release(event)
+            event = self._begin()
 
-    def _drain(self, batch: Batch) -> None:
-        while not self._member.is_stopped() and (event := batch.begin()):
-            self._handle(batch, event)
-
-    def _handle(self, batch: Batch, event: Event) -> None:
+    def _handle(self, event: Event) -> None:
         try:
-            with handler_timeout(self._member.options.timeout):
+            with self._time_limit():
                 result = self._handler(event)
         except Exception as error:
-            batch.finish(event, error)
-        except KeyboardInterrupt:
-            raise  # the event is not at fault, and is released
+            self._reject(event, error)
         except BaseException as error:
-            batch.finish(event, error)
+            self._reject(event, error)
             raise
         else:
             refuse_async(result)
             refuse_generator(result)
-            batch.finish(event)
+            self._schedule.finish(event)
 
     def _keep_extending(self) -> None:
         while not self._done.wait(EXTENSION_INTERVAL_SECONDS):
+            self._member.is_stopped()  # begins the grace period even if the calling thread is in a handler
             run(self._member.extend())
-
-
-def _start_thread(target: Callable[[], None], name: str) -> threading.Thread:
-    thread = threading.Thread(target=copy_context().run, args=[target], name=name, daemon=True)
-    thread.start()
-    return thread

@@ -4,11 +4,12 @@ import os
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from datetime import timedelta
+from datetime import datetime, timedelta
+from typing import NamedTuple
 
 from ._call import Call
 from ._errors import RetryTimeoutError, SierraError, WrongVersionError
-from ._events import NewEvent
+from ._events import EPOCH, NewEvent
 from ._json import serialize
 from ._protocol import EMPTY, EXEC, MULTI, Argument, Command, as_map, to_millis
 from ._reads import current_versions
@@ -17,9 +18,17 @@ from ._reads import current_versions
 _MAX_EVENTS_PER_COMMAND = 100
 
 
+class Appended(NamedTuple):
+    """The last version that a transaction has appended to each stream, and the position of its last event."""
+
+    versions: dict[str, int]
+    partition: int | None = None
+    sequence: int | None = None
+
+
 @dataclass(slots=True)
 class Write:
-    """A command that appends an event or sets a deadline, without its expected version."""
+    """A command that appends an event or changes a deadline, without its expected version."""
 
     stream: str
     command: Command
@@ -32,12 +41,26 @@ class Write:
         return cls(stream, command, is_append=True, has_callers_id=event.id is not None)
 
     @classmethod
-    def deadline(cls, stream: str, after: timedelta, event: NewEvent, default_metadata: bytes) -> "Write":
-        command = (b"ELATER", f"+{to_millis(after)}ms", stream, *_encode(event, default_metadata))
+    def deadline(cls, stream: str, after: timedelta | datetime, event: NewEvent, default_metadata: bytes) -> "Write":
+        command = (b"ELATER", _due_time(after), stream, *_encode(event, default_metadata))
         return cls(stream, command, is_append=False, has_callers_id=event.id is not None)
+
+    @classmethod
+    def deadline_cancellation(cls, stream: str) -> "Write":
+        return cls(stream, (b"ELATER", b"NEVER", stream, b"EVENT_ID", _new_id()), is_append=False, has_callers_id=False)
 
     def expecting(self, version: int | None) -> Command:
         return self.command if version is None else (*self.command, b"EXPECTED_VERSION", condition(version))
+
+
+def _due_time(after: timedelta | datetime) -> Argument:
+    if isinstance(after, timedelta):
+        return f"+{to_millis(after)}ms"
+    if not isinstance(after, datetime):
+        raise TypeError(f"a deadline needs a timedelta or a datetime, not {after!r}")
+    if after.utcoffset() is None:
+        raise ValueError(f"the deadline {after} needs a time zone")
+    return to_millis(after - EPOCH)
 
 
 def _encode(event: NewEvent, default_metadata: bytes) -> Command:
@@ -59,8 +82,8 @@ def condition(version: int) -> Argument:
 
 async def commit(
     call: Call, checks: Sequence[Command], writes: Sequence[Write], expected: Mapping[str, int]
-) -> dict[str, int]:
-    """Runs a transaction, and returns the last version that it has appended to each stream."""
+) -> Appended:
+    """Runs a transaction."""
     versions = dict(expected)
     commands = [MULTI, *checks]
     for write in writes:
@@ -71,11 +94,18 @@ async def commit(
 
     replies = await call.send(commands, is_write=True)
     results = zip(writes, replies[-1][len(checks) :], strict=True)
-    return {write.stream: as_map(reply)[b"stream_version"] for write, reply in results if write.is_append}
+    appends = [(write.stream, as_map(reply)) for write, reply in results if write.is_append]
+    if not appends:
+        return Appended({})
+    _, last = appends[-1]
+    written = {stream: reply[b"stream_version"] for stream, reply in appends}
+    return Appended(written, last[b"partition_id"], last[b"partition_sequence"])
 
 
-async def try_append_many(call: Call, key: bytes, writes: Sequence[Write], version: int, exists: bool) -> int | None:
-    """Appends to an unchanged stream with EMAPPEND, and returns the last version.
+async def try_append_many(
+    call: Call, key: bytes, writes: Sequence[Write], version: int, exists: bool
+) -> Appended | None:
+    """Appends to an unchanged stream with EMAPPEND.
 
     After None, the caller commits the same writes with the same call, which remembers an unknown outcome.
     """
@@ -95,7 +125,9 @@ async def try_append_many(call: Call, key: bytes, writes: Sequence[Write], versi
         elif not rejection.startswith("INVALIDARG"):  # EMAPPEND takes a stream id such as "metadata" for an option
             raise
         return None
-    return int(as_map(as_map(reply)[b"events"][-1])[b"stream_version"])
+    result = as_map(reply)
+    written = {writes[0].stream: as_map(result[b"events"][-1])[b"stream_version"]}
+    return Appended(written, result[b"partition_id"], result[b"last_partition_sequence"])
 
 
 async def append(call: Call, stream: str, events: Sequence[NewEvent], expected: int | None) -> int:
@@ -104,14 +136,14 @@ async def append(call: Call, stream: str, events: Sequence[NewEvent], expected: 
         (reply,) = await call.send([writes[0].expecting(expected)], is_write=True)
         return int(as_map(reply)[b"stream_version"])
     try:
-        versions = await commit(call, [], writes, {} if expected is None else {stream: expected})
+        appended = await commit(call, [], writes, {} if expected is None else {stream: expected})
     except WrongVersionError as error:
         if expected != EMPTY or " but expected empty " in str(error):
             raise
         # Only the second event has failed: a deleted stream is empty, but continues its versions.
         is_empty = (b"ECHECK", stream, b"empty")
-        versions = await commit(call, [is_empty], writes, await current_versions(call, [stream]))
-    return versions[stream]
+        appended = await commit(call, [is_empty], writes, await current_versions(call, [stream]))
+    return appended.versions[stream]
 
 
 async def erase(call: Call, stream: str) -> int:

@@ -32,6 +32,10 @@ def page(*streams):
     return {"events": events, "token": "token", "caught_up": 1, "expired": 0}
 
 
+def group_info(**fields):
+    return {"filter_version": 0, "members": 1, "max_deliveries": 0, "backoff": 1000} | fields
+
+
 def encode(reply, protocol):
     match reply:
         case Error():
@@ -62,12 +66,13 @@ class FakeServer(socketserver.ThreadingTCPServer):
         self.defaults = {
             "HELLO": {"proto": 3},
             "INFO": "sierradb_version:0.8.0",
-            "EAPPEND": {"stream_version": 1},
-            "EMAPPEND": {"events": [{"stream_version": 1}]},
+            "EAPPEND": {"stream_version": 1, "partition_id": 0, "partition_sequence": 1},
+            "EMAPPEND": {"events": [{"stream_version": 1}], "partition_id": 0, "last_partition_sequence": 1},
             "ESVER": 0,
             "ESLIFE": {"begins": 0, "first_version": 0, "last_version": 1},
             "ESCAN": scan(row(0)),
             "EFEED": page(),
+            "EGROUP": group_info(),
         }
         threading.Thread(target=self.serve_forever, args=[0.005], daemon=True).start()
 
@@ -77,7 +82,7 @@ class FakeServer(socketserver.ThreadingTCPServer):
         self.defaults["ESCAN"] |= {"begins": 0, "first_version": 0, "last_version": 0, "partition_key": "key"}
 
     def script(self, command, *replies):
-        """Sets the next replies to a command."""
+        """Sets the next replies to a command. A function computes its reply from the command."""
         self.scripts[command].extend(replies)
 
     def received(self, name):
@@ -103,6 +108,8 @@ class Session(socketserver.StreamRequestHandler):
                     continue
                 self.server.commands.append(command)
                 reply = self.reply_to(command[0])
+                if callable(reply):
+                    reply = reply(command)
                 if reply is DISCONNECT:
                     self.connection.shutdown(socket.SHUT_RDWR)
                     return

@@ -1,12 +1,17 @@
 import asyncio
 import os
+import ssl
 import threading
+import time
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 import redis
 from fake_server import DISCONNECT, SILENCE, Error
 from sierradb import AsyncStore, DiskFullError, NewEvent, RetryTimeoutError, SierraError, Store, WrongVersionError
+from sierradb._permits import Permits
+from sierradb._signal import AsyncSignal
 
 EVENT = NewEvent("Added")
 TABLE = (Path(__file__).parents[2] / "error-replies.tsv").read_text(encoding="utf-8")
@@ -151,3 +156,65 @@ def test_polls_and_canceled_calls_keep_no_slot(server):
 
     asyncio.run(asyncio.wait_for(main(), 30))
     assert [command.split()[1] for command in server.received("EAPPEND")] == ["sent", "last"]
+
+
+@pytest.mark.parametrize("silent_from", ["INFO", "EAPPEND"])
+def test_canceled_calls_reveal_a_silent_node(server, second_server, monkeypatch, silent_from):
+    server.defaults[silent_from] = SILENCE
+
+    async def main():
+        async with AsyncStore.connect(server.url, second_server.url) as store:
+            for count in (1, 2):
+                call = asyncio.create_task(store.append("cart", EVENT))
+                await until_received(server, silent_from, count)
+                call.cancel()
+                await asyncio.wait([call])
+                monkeypatch.setattr("sierradb._pool.time", SimpleNamespace(monotonic=lambda: time.monotonic() + 10))
+            await store.append("cart", EVENT)
+
+    asyncio.run(asyncio.wait_for(main(), 30))
+    assert len(server.received(silent_from)) == 2
+
+
+def test_burst_opens_few_connections_and_leaves_a_silent_node_together(server, second_server):
+    server.defaults["INFO"] = SILENCE
+
+    async def main():
+        async with AsyncStore.connect(server.url + "?socket_timeout=0.2", second_server.url) as store:
+            await asyncio.gather(*(store.append("cart", EVENT) for _ in range(30)))
+
+    asyncio.run(main())
+    assert len(server.received("INFO")) <= 4
+
+
+def test_waiter_that_is_canceled_with_its_permit_passes_it_on():
+    async def main():
+        permits = Permits(0)
+        first, second = (asyncio.create_task(permits.take(AsyncSignal, 30)) for _ in range(2))
+        await asyncio.sleep(0)
+        permits.give_back()
+        first.cancel()
+        assert await second and first.cancelled()
+
+    asyncio.run(main())
+
+
+def test_connections_share_a_tls_context(connect, server, monkeypatch):
+    contexts = []
+
+    def create_context():
+        contexts.append(ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT))
+        return contexts[-1]
+
+    monkeypatch.setattr(ssl, "create_default_context", create_context)
+    monkeypatch.setattr(server, "verify_request", lambda *request: False)
+    with pytest.raises(RetryTimeoutError):
+        connect(server.url.replace("redis:", "rediss:"), timeout=0.2).read("cart")
+    assert len(contexts) <= 1
+
+
+@pytest.mark.parametrize("fault", [DISCONNECT, SILENCE])
+def test_works_without_private_attributes(connect, server, second_server, monkeypatch, fault):
+    monkeypatch.setattr("sierradb._connection._private", lambda *arguments: None)
+    server.script("EAPPEND", fault)
+    assert connect(server.url + "?socket_timeout=0.2", second_server.url).append("cart", EVENT, EVENT) == 1

@@ -1,7 +1,11 @@
+import asyncio
+from contextlib import suppress
+from datetime import datetime
+
 import pytest
 import redis
 from fake_server import Error, row, scan
-from sierradb import NewEvent, SierraError, Store
+from sierradb import AsyncStore, NewEvent, SierraError, Store
 
 EVENT = NewEvent("Added")
 
@@ -89,3 +93,48 @@ def test_finished_transaction_refuses_appends(connect, server):
     tx = connect(server.url).decide(lambda tx: tx)
     with pytest.raises(SierraError, match="FINISHED"):
         tx.append("cart", EVENT)
+
+
+def test_generator_is_refused(connect, server):
+    with pytest.raises(TypeError, match="generator"):
+        connect(server.url).decide(lambda tx: (yield tx.append("cart", EVENT)))
+
+
+@pytest.mark.parametrize("due", [30, "PT1M", datetime(2030, 1, 1)])
+def test_ambiguous_deadline_is_refused(store, due):
+    with pytest.raises((TypeError, ValueError), match="deadline"):
+        store.decide(lambda tx: tx.set_deadline("cart", due, EVENT))
+
+
+async def execute_async(server, decision, **options):
+    async with AsyncStore.connect(server.url) as store:
+        return await store.execute(decision, **options)
+
+
+@pytest.mark.parametrize(
+    "decision",
+    [
+        lambda tx: bool(tx.read("cart")),
+        lambda tx: bool(tx.read_many("cart")),
+        lambda tx: bool(asyncio.create_task(tx.read("cart"))),
+        lambda tx: tx.read("cart") and 1 / 0,
+    ],
+)
+def test_read_that_is_not_awaited_stores_no_receipt(server, decision):
+    server.defaults["ESVER"] = None
+    with pytest.raises(TypeError, match="awaited"):
+        asyncio.run(execute_async(server, decision, key="request"))
+    assert not server.received("EAPPEND")
+
+
+def test_canceled_and_failed_reads_are_accepted(server):
+    async def cancel(tx):
+        asyncio.create_task(tx.read("cart")).cancel()
+
+    async def fail(tx):
+        with suppress(SierraError):
+            await asyncio.gather(tx.read("a"), tx.read("b"))
+
+    server.script("ESVER", Error("NOPERM no permission"))
+    for decision in (cancel, fail):
+        assert asyncio.run(execute_async(server, decision)).partition is None

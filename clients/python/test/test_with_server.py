@@ -3,6 +3,8 @@
 import asyncio
 import hashlib
 import threading
+from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 from uuid import uuid4
 
@@ -199,3 +201,84 @@ def test_decision_on_a_stream_named_like_an_option(store):
 
     outcome = store.execute(decision)
     assert outcome.versions == {"metadata": outcome.result + 1}
+
+
+def test_outcome_has_the_position_of_the_last_event(store, stream):
+    def position(value):
+        return value.partition, value.sequence
+
+    def decision(tx):
+        tx.read(stream)
+        tx.append(stream, EVENT, EVENT)
+
+    assert position(store.execute(decision)) == position(store.read(stream)[-1])
+    for _ in range(2):
+        assert position(store.execute(decision, key=stream + "key")) == position(store.read(stream + "key")[0])
+
+
+def test_absolute_deadline_and_cancellation(store, command, stream):
+    due = datetime.now(timezone.utc).replace(microsecond=0) + timedelta(days=1)
+    millis = f"{due.timestamp():.0f}000"
+    store.decide(lambda tx: tx.set_deadline(stream, due, EVENT))
+    assert millis in str(command("ELATERS", "PREFIX", stream))
+    store.decide(lambda tx: (tx.read(stream), tx.cancel_deadline(stream)))
+    assert millis not in str(command("ELATERS", "PREFIX", stream))
+
+
+def test_follow_from_the_latest_event(store, stream):
+    store.append(stream, EVENT)
+    pages = store.follow(filter=Filter(prefixes=[stream]), start="latest")
+    assert next(pages).events == []
+    store.append(stream, EVENT)
+    assert versions(next(page.events for page in pages if page.events)) == [1]
+
+
+def test_burst_takes_turns(url, stream, monkeypatch):
+    monkeypatch.setattr("sierradb._turns._TURN_SECONDS", 120)
+    runs = []
+
+    async def count(tx):
+        runs.append(None)
+        tx.append(stream, NewEvent("Counted", len(await tx.read(stream))))
+
+    async def main():
+        async with AsyncStore.connect(url, timeout=120) as store:
+            await asyncio.gather(*(store.decide(count) for _ in range(50)))
+            return await store.read(stream)
+
+    assert [event.data for event in asyncio.run(main())] == list(range(50))
+    assert len(runs) <= 3 * 50
+
+
+def test_threads_decide_on_streams_in_any_order(store, stream, monkeypatch):
+    monkeypatch.setattr("sierradb._turns._TURN_SECONDS", 3600)
+
+    def count(tx, suffixes):
+        for suffix in suffixes:
+            tx.append(stream + suffix, NewEvent("Counted", len(tx.read(stream + suffix))))
+
+    with ThreadPoolExecutor(12) as threads:
+        list(threads.map(lambda suffixes: store.decide(count, suffixes), ["ab", "ba", "bc", "ca"] * 6))
+    assert [event.data for event in store.read(stream + "a")] == list(range(18))
+    assert not store._pool.turns.queues
+
+
+def test_hanging_handler_holds_up_only_its_stream_and_a_stop_repeats_nothing(store, command, stream):
+    if "HOLD" not in str(command("COMMAND DOCS", "EFEED")):
+        pytest.skip("the server is older than 0.9.0")
+    store.append(stream, NewEvent("Slow"), NewEvent("Later"))
+    handled = []
+    stop = threading.Event()
+
+    def handle(event):
+        if event.name == "Slow":
+            store.append(stream + "other", NewEvent("Other"))
+            stop.wait(60)
+        handled.append(event.name)
+        stop.set()
+
+    group = uuid4().hex
+    for _ in range(2):
+        stop.clear()
+        store.work(group, None, handle, Filter(prefixes=[stream]), concurrency=2, stop=stop)
+    assert handled == ["Other", "Slow", "Later"]

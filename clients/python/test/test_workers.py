@@ -6,9 +6,11 @@ from datetime import timedelta
 from types import SimpleNamespace
 
 import pytest
-from fake_server import SILENCE, Error, page
-from sierradb import AsyncStore, Delay, Park, Store, time_left
-from sierradb._batch import Batch
+from fake_server import SILENCE, Error, group_info, page
+from sierradb import AsyncStore, Delay, Filter, Park, SierraError, Store, time_left
+from sierradb._schedule import Schedule
+
+SUPERSEDED = Error("ERR all members must use the same NAMES. To replace the filter, poll with a FILTERVERSION above 1")
 
 
 @pytest.fixture
@@ -16,9 +18,14 @@ def stop():
     return threading.Event()
 
 
-def batch_of(streams, clock, timeout=None):
-    events = [SimpleNamespace(partition=0, sequence=i, stream=name, version=0) for i, name in enumerate(streams)]
-    return Batch(events, "token", timeout, lambda: clock.now)
+def events_of(streams):
+    return [SimpleNamespace(id=i, partition=0, sequence=i, stream=name, version=0) for i, name in enumerate(streams)]
+
+
+def schedule_of(streams, clock, timeout=None, concurrency=8):
+    schedule = Schedule(concurrency, timeout, lambda: clock.now)
+    schedule.load(events_of(streams), "token")
+    return schedule
 
 
 def settlement(server):
@@ -29,31 +36,31 @@ def settlement(server):
 
 
 def test_each_stream_has_one_running_event():
-    batch = batch_of("aab", SimpleNamespace(now=0))
-    first = batch.begin()
-    assert (batch.begin().stream, batch.begin()) == ("b", None)
-    batch.finish(first)
-    assert batch.begin().sequence == 1
+    schedule = schedule_of("aab", SimpleNamespace(now=0))
+    first = schedule.begin()
+    assert (schedule.begin().stream, schedule.begin()) == ("b", None)
+    schedule.finish(first)
+    assert schedule.begin().sequence == 1
 
 
 def test_slow_page_releases_the_rest():
     clock = SimpleNamespace(now=0)
-    batch = batch_of("abb", clock)
-    batch.finish(batch.begin())
+    schedule = schedule_of("abb", clock)
+    schedule.finish(schedule.begin())
     clock.now = 5
-    assert batch.begin() is None
-    assert batch.settlement(can_release=True) == ["ACK", "token", "REJECT", 0, 1, "", "RELEASE"]
+    assert schedule.begin() is None
+    assert schedule.settlement(can_release=True) == ["ACK", "token", "REJECT", 0, 1, "", "RELEASE"]
 
 
-def test_timeout_ends_the_extensions_and_rejects_a_late_success():
+def test_timeout_keeps_the_stream_and_rejects_a_late_success():
     clock = SimpleNamespace(now=0)
-    batch = batch_of("a", clock, timeout=60)
-    event = batch.begin()
-    assert batch.needs_extension()
+    schedule = schedule_of("a", clock, timeout=60)
+    event = schedule.begin()
+    assert schedule.is_running()
     clock.now = 60
-    assert not batch.needs_extension()
-    batch.finish(event)
-    assert b"timeout of 60 seconds" in batch.settlement(can_release=True)[-1]
+    assert schedule.is_running()
+    schedule.finish(event)
+    assert b"timeout of 60 seconds" in schedule.settlement(can_release=True)[-1]
 
 
 def test_rejections_hold_back_their_streams(connect, server, stop):
@@ -207,3 +214,176 @@ def test_canceled_worker_releases_its_running_events(server):
     with pytest.raises(asyncio.CancelledError):
         asyncio.run(main())
     assert settlement(server) == "REJECT 0 1 CancelledError() REJECT 0 2  RELEASE REJECT 0 3  RELEASE"
+
+
+def test_slow_handler_holds_its_stream_and_its_outcome_is_remembered():
+    clock = SimpleNamespace(now=0)
+    schedule = schedule_of("aa", clock)
+    event = schedule.begin()
+    assert not schedule.try_seal(can_hold=True)
+    clock.now = 1
+    assert not schedule.try_seal(can_hold=False)
+    assert schedule.try_seal(can_hold=True)
+    assert schedule.holds() == ["HOLD", 0, "a"]
+
+    schedule.finish(event, Park("bad"))
+    assert schedule.settlement(can_release=True) == ["ACK", "token", "REJECT", 0, 0, "", "RELEASE"]
+    schedule.load(events_of("aa"), "next")
+    assert (schedule.begin(), schedule.holds(), schedule.has_outcomes()) == (None, [], False)
+    assert schedule.settlement(can_release=True) == ["ACK", "next", "REJECT", 0, 0, b"bad", "PARK"]
+
+
+def test_redelivery_of_a_running_stream_waits_and_keeps_its_order():
+    clock = SimpleNamespace(now=0)
+    schedule = schedule_of("aaa", clock)
+    schedule.finish(schedule.begin())
+    second = schedule.begin()
+    clock.now = 1
+    assert schedule.try_seal(can_hold=True)
+    schedule.load(events_of("aaa"), "next")
+    assert schedule.begin() is None
+    schedule.finish(second)
+    first = schedule.begin()
+    schedule.finish(first)
+    assert (first.sequence, schedule.begin().sequence) == (0, 1)
+
+
+def test_busy_worker_does_not_poll_and_unclaimed_outcomes_expire():
+    clock = SimpleNamespace(now=0)
+    schedule = schedule_of("ab", clock, concurrency=2)
+    first, second = schedule.begin(), schedule.begin()
+    clock.now = 1
+    assert not schedule.try_seal(can_hold=True)
+    schedule.finish(first)
+    assert schedule.try_seal(can_hold=True)
+    schedule.finish(second)
+    for _ in range(200):
+        assert schedule.has_outcomes()
+        schedule.load([], "next")
+    assert not schedule.has_outcomes()
+
+
+def test_refused_hold_waits_for_the_page(server, stop):
+    def refuse(command):
+        stop.set()
+        return Error("INVALIDARG expected AFTER, but got 'HOLD'")
+
+    server.script("EFEED", page("a"), refuse)
+    with Store.connect(server.url) as store:
+        store.work("mail", "a", lambda event: stop.wait(30), concurrency=2, stop=stop)
+    assert "REJECT 0 0  RELEASE HOLD 0 a" in server.received("EFEED")[1]
+    assert len(server.received("EFEED")) == 3
+    assert settlement(server) == ""
+
+
+@pytest.mark.parametrize("concurrency", [1, 2])
+def test_end_of_the_grace_period_releases_a_blocking_handler(server, stop, concurrency):
+    server.script("EFEED", page("a", "b"))
+    barrier = threading.Barrier(concurrency, action=stop.set)
+
+    def handle(event):
+        barrier.wait(30)
+        while True:
+            time.sleep(time_left())
+
+    with Store.connect(server.url) as store:
+        store.work("mail", "a", handle, grace=0.01, concurrency=concurrency, stop=stop)
+    assert settlement(server) == "REJECT 0 0  RELEASE REJECT 0 1  RELEASE"
+
+
+@pytest.mark.parametrize(("grace", "seconds", "rejections"), [(30, 0.05, ""), (0.01, 3600, "REJECT 0 0  RELEASE")])
+def test_close_waits_for_handlers_that_use_the_store(server, grace, seconds, rejections):
+    server.script("EFEED", page("a"))
+
+    async def main():
+        started = asyncio.Event()
+
+        async def handle(event):
+            started.set()
+            await asyncio.sleep(seconds)
+            await store.read("a")
+
+        async with AsyncStore.connect(server.url) as store:
+            worker = asyncio.create_task(store.work("mail", "a", handle, grace=grace))
+            await started.wait()
+        assert settlement(server) == rejections
+        await worker
+
+    asyncio.run(main())
+
+
+def test_handler_can_close_the_store(server):
+    server.script("EFEED", page("a"))
+    store = Store.connect(server.url)
+    store.work("mail", "a", lambda event: store.close())
+    assert settlement(server) == ""
+
+
+def test_worker_leaves_despite_repeated_cancellation(server):
+    server.script("EFEED", page("a"))
+
+    async def main():
+        worker = asyncio.current_task()
+
+        def keep_canceling():
+            if worker.cancel():
+                worker.get_loop().call_later(0.001, keep_canceling)
+
+        async with AsyncStore.connect(server.url) as store:
+            await store.work("mail", "a", lambda event: keep_canceling() or asyncio.sleep(3600))
+
+    with pytest.raises(asyncio.CancelledError):
+        asyncio.run(main())
+    assert settlement(server) == "REJECT 0 0  RELEASE"
+
+
+@pytest.mark.parametrize(
+    "replies",
+    [
+        [group_info(filter_version=1), group_info()],
+        [Error("NOTFOUND no such group")],
+        [Error("INVALIDARG expected FROM, but got 'INFO'")] * 2,
+        [group_info(filter_version=1, members=members) for members in (0, 1, 0, 0)],
+    ],
+    ids=["rollback", "deletion", "old server", "no members"],
+)
+def test_superseded_worker_resumes_without_polling_meanwhile(connect, server, stop, monkeypatch, caplog, replies):
+    def lookups():
+        return server.received("EGROUP").count("EGROUP mail INFO")
+
+    monkeypatch.setattr("sierradb._group._CHECK_INTERVAL_SECONDS", 0)
+    monkeypatch.setattr("sierradb._group.monotonic", lambda: 300 * lookups())
+    server.script("EFEED", SUPERSEDED, page("a"))
+    server.script("EGROUP", *replies)
+    server.script("ESUBS", Error("NOPERM no permission"), [{"group": "mail", "members": [], "filter": {"version": 0}}])
+    connect(server.url).work("mail", "a", lambda event: stop.set(), stop=stop)
+    assert (lookups(), len(server.received("EFEED"))) == (len(replies), 3)
+    assert "superseded" in caplog.text
+
+
+def test_superseded_worker_stops_without_a_poll(connect, server, stop):
+    server.script("EFEED", lambda command: stop.set() or SUPERSEDED)
+    connect(server.url).work("mail", "a", print, stop=stop)
+    assert len(server.received("EFEED")) == 1
+
+
+def test_other_filter_of_the_same_version_ends_the_worker(connect, server):
+    server.script("EFEED", SUPERSEDED)
+    with pytest.raises(SierraError, match="FILTERVERSION"):
+        connect(server.url).work("mail", "a", print, Filter(version=1))
+
+
+@pytest.mark.parametrize("limit", [0, 5])
+def test_other_delivery_limit_warns(connect, server, stop, caplog, limit):
+    server.script("EFEED", page("a"))
+    server.script("EGROUP", group_info(max_deliveries=limit, backoff=20))
+    connect(server.url).work("mail", "a", lambda event: stop.set(), max_deliveries=5, stop=stop)
+    assert ("EGROUP mail MAXDELIVERIES 5 BACKOFF 20" in caplog.text) == (limit != 5)
+
+
+def test_delay_takes_seconds_and_refuses_other_values():
+    assert Delay(1.5, "").after == timedelta(seconds=1.5)
+    assert Delay(float("inf"), "").after == timedelta(days=1)
+    for after in ("30", None, True, float("nan")):
+        with pytest.raises((TypeError, ValueError), match="Delay"):
+            Delay(after, "")

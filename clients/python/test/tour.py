@@ -32,13 +32,17 @@ outcome = store.execute(
 assert (outcome.result, outcome.versions[account], outcome.repeated) == (50, 2, False)
 
 
+def add_booking(db: sqlite3.Connection, event: "Event") -> None:
+    db.execute("INSERT INTO bookings VALUES (?, ?)", (event.stream, event.data))
+
+
 def project(db: sqlite3.Connection) -> None:
-    (token,) = db.execute("SELECT token FROM checkpoint").fetchone()  # "" at first
-    for page in store.follow(token, Filter(names=["Booked"]), name="bookings"):
-        with db:  # one transaction
-            for event in page.events:
-                db.execute("INSERT INTO bookings VALUES (?, ?)", (event.stream, event.data))
-            db.execute("UPDATE checkpoint SET token = ?", (page.token,))
+    store.project("bookings", db, handler=add_booking, filter=Filter(prefixes=["account:"], names=["Booked"]))
+
+
+def withdraw_and_wait(db: sqlite3.Connection) -> None:
+    outcome = store.execute(lambda tx: withdraw(tx, account, 5))
+    store.wait_for("bookings", db, outcome, timeout=5)  # the table now has the booking
 
 
 def notify(event: Event) -> None:

@@ -1,0 +1,280 @@
+"""Tests against the server at STORE_URL, with SQLite and the PostgreSQL server at POSTGRES_URL."""
+
+import asyncio
+import os
+import sqlite3
+import sys
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, suppress
+from functools import partial
+from uuid import uuid4
+
+import psycopg
+import pytest
+from psycopg_pool import AsyncConnectionPool, ConnectionPool
+from sierradb import (
+    AsyncStore,
+    ExpiredError,
+    Filter,
+    NewEvent,
+    ProjectionError,
+    ReadModelTimeoutError,
+    SierraError,
+    Store,
+)
+
+BOOKED = NewEvent("Booked")
+CREATE = "CREATE TABLE bookings (version INTEGER)"
+DISCONNECT = "SELECT pg_terminate_backend(pg_backend_pid())"
+DEADLOCK = "DO $$ BEGIN RAISE deadlock_detected; END $$"
+MODES = {
+    "sqlite": {},
+    "sqlite-threads": {"check_same_thread": False, "isolation_level": None},
+    "postgres": {"row_factory": psycopg.rows.dict_row, "cursor_factory": psycopg.RawCursor},
+    "postgres-autocommit": {"autocommit": True},
+}
+if sys.version_info >= (3, 12):
+    MODES |= {"sqlite-autocommit": {"autocommit": True}, "sqlite-manual": {"autocommit": False}}
+
+only_sqlite = pytest.mark.parametrize("open_db", ["sqlite"], indirect=True)
+only_postgres = pytest.mark.parametrize("open_db", ["postgres"], indirect=True)
+
+
+@pytest.fixture
+def dsn():
+    """Selects a new schema."""
+    url = os.environ.get("POSTGRES_URL") or pytest.skip("POSTGRES_URL is not set")
+    schema = f"test_{uuid4().hex}"
+    with psycopg.connect(url, autocommit=True) as admin:
+        admin.execute(f"CREATE SCHEMA {schema}")
+        yield psycopg.conninfo.make_conninfo(url, options=f"-c search_path={schema}")
+        admin.execute(f"DROP SCHEMA {schema} CASCADE")
+
+
+@pytest.fixture(params=MODES)
+def open_db(request, tmp_path):
+    if request.param.startswith("sqlite"):
+        connect = partial(sqlite3.connect, tmp_path / "db", timeout=60, **MODES[request.param])
+    else:
+        connect = partial(psycopg.connect, request.getfixturevalue("dsn"), **MODES[request.param])
+    with closing(connect()) as db:
+        db.execute(CREATE)
+        db.commit()
+    return connect
+
+
+@pytest.fixture
+def db(open_db):
+    with closing(open_db()) as db:
+        yield db
+
+
+@pytest.fixture
+def store(url):
+    with Store.connect(url, timeout=120) as store:
+        yield store
+
+
+@pytest.fixture
+def outcome(store, stream):
+    return store.execute(lambda tx: tx.append(stream, BOOKED, BOOKED), key=stream + "request")
+
+
+@pytest.fixture
+def catch_up(store, stream, outcome):
+    return partial(store.project, "bookings", filter=Filter(prefixes=[stream]), until_caught_up=True)
+
+
+def insert(db, event):
+    return db.execute(f"INSERT INTO bookings VALUES ({event.version})")
+
+
+def bookings(open_db):
+    with closing(open_db()) as db:
+        rows = db.execute("SELECT version FROM bookings ORDER BY version").fetchall()
+    return [row["version"] if isinstance(row, dict) else row[0] for row in rows]
+
+
+def failing_once(statement):
+    pending = [statement]
+    return lambda db, event: db.execute(pending.pop()) if pending and event.version else insert(db, event)
+
+
+def test_instances_apply_each_event_once(store, stream, open_db, db):
+    with ThreadPoolExecutor() as threads, store:
+        selection = Filter(prefixes=[stream], version=3)
+        instances = [threads.submit(store.project, "bookings", open_db, insert, selection) for _ in range(3)]
+        for count in range(1, 6):
+            store.wait_for("bookings", db, store.execute(lambda tx: tx.append(stream, BOOKED)), timeout=60)
+            assert bookings(open_db) == list(range(count))
+        store.wait_for("bookings", db, store.execute(lambda tx: tx.append("other" + stream, BOOKED)), timeout=60)
+    assert [instance.result() for instance in instances] == [None] * 3
+
+
+def test_mistake_of_a_handler_rolls_the_page_back(catch_up, open_db, db):
+    def fail():
+        raise ConnectionError("the webhook is down")
+
+    def swallow():
+        with suppress(psycopg.Error):
+            db.execute("SELECT missing")
+
+    mistakes = [fail, swallow, lambda: (yield), partial(asyncio.sleep, 0)]
+    mistakes += [partial(db.execute, "COMMIT"), partial(db.execute, "ROLLBACK")]
+    for mistake in mistakes:
+        with pytest.raises(ProjectionError) as raised:
+            catch_up(db, lambda db, event, mistake=mistake: mistake() if event.version else insert(db, event))
+        assert raised.value.event.version == 1
+        assert bookings(open_db) == []
+    catch_up(db, insert)
+    assert bookings(open_db) == [0, 1]
+
+
+@pytest.mark.parametrize("open_db", ["sqlite", "sqlite-threads", "postgres"], indirect=True)
+def test_handler_cannot_commit(catch_up, open_db, db):
+    with pytest.raises(ProjectionError, match="commit"):
+        catch_up(db, lambda db, event: (insert(db, event), db.commit()))
+    assert bookings(open_db) == []
+
+
+def test_open_transaction_is_refused_and_not_committed(catch_up, open_db, db):
+    with suppress(sqlite3.OperationalError):
+        db.execute("BEGIN")
+    db.execute("INSERT INTO bookings VALUES (7)")
+    with pytest.raises(ValueError, match="inside a transaction"):
+        catch_up(db, insert)
+    assert bookings(open_db) == []
+
+
+def test_wait_sees_only_committed_tokens(store, catch_up, outcome, db):
+    def expect_timeout(*arguments):
+        with pytest.raises(ReadModelTimeoutError):
+            store.wait_for("bookings", db, outcome, timeout=0)
+
+    store.wait_for("bookings", db, store.execute(lambda tx: None), timeout=60)
+    expect_timeout()
+    catch_up(db, expect_timeout)
+    store.wait_for("bookings", db, outcome, timeout=60)
+
+
+@only_postgres
+def test_wait_ends_although_the_database_hangs(connect, url, catch_up, outcome, dsn, db, request):
+    catch_up(db, insert)
+    db.execute("LOCK sierradb_read_models")
+    driver = psycopg.AsyncConnection if "AsyncStore" in request.node.name else psycopg.Connection
+    store = connect(url)
+    with pytest.raises(ReadModelTimeoutError):
+        store.wait_for("bookings", partial(driver.connect, dsn), outcome, timeout=0)
+    db.rollback()
+    store.wait_for("bookings", partial(driver.connect, dsn), outcome, timeout=60)
+
+
+@only_sqlite
+def test_locked_file_is_retried(catch_up, open_db, db):
+    db.execute("PRAGMA busy_timeout = 0")
+    db.row_factory, db.text_factory = lambda cursor, row: {}, bytes
+    with closing(open_db(check_same_thread=False)) as other:
+        other.execute("BEGIN EXCLUSIVE")
+        timer = threading.Timer(0.05, other.rollback)
+        timer.start()
+        catch_up(db, insert)
+        timer.join()
+    assert bookings(open_db) == [0, 1]
+
+
+@only_postgres
+@pytest.mark.parametrize("fault", [DISCONNECT, DEADLOCK])
+@pytest.mark.parametrize("form", ["connection", "function", "pool"])
+def test_temporary_errors_are_retried(store, catch_up, outcome, dsn, open_db, form, fault):
+    with ConnectionPool(dsn, min_size=1, open=False) as pool, psycopg.connect(dsn, options="") as connection:
+        connection.execute(psycopg.conninfo.conninfo_to_dict(dsn)["options"].replace("-c", "SET"))
+        connection.commit()
+        db = {"connection": connection, "function": open_db, "pool": pool}[form]
+        catch_up(db, failing_once(fault))
+        store.wait_for("bookings", db, outcome, timeout=60)
+    assert bookings(open_db) == [0, 1]
+
+
+@only_postgres
+@pytest.mark.parametrize("form", ["connection", "function", "pool"])
+def test_async_psycopg(url, stream, outcome, dsn, open_db, form):
+    connect = partial(psycopg.AsyncConnection.connect, dsn)
+
+    async def main():
+        async with AsyncConnectionPool(dsn, min_size=1, open=False) as pool, await connect() as connection:
+            db = {"connection": connection, "function": connect, "pool": pool}[form]
+            async with AsyncStore.connect(url) as store:
+                project = partial(store.project, "bookings", db, filter=Filter(prefixes=[stream]), until_caught_up=True)
+                for forgetful in (
+                    lambda db, event: [insert(db, event)],
+                    lambda db, event: [insert(db.cursor(), event)],
+                ):
+                    with pytest.raises(ProjectionError, match="awaited"):
+                        await project(forgetful)
+                await asyncio.gather(project(failing_once(DISCONNECT)), store.wait_for("bookings", db, outcome, 60))
+
+    asyncio.run(main())
+    assert bookings(open_db) == [0, 1]
+
+
+@only_sqlite
+def test_async_instances_share_a_sqlite_file(url, stream, outcome, open_db, db):
+    async def handle(db, event):
+        await asyncio.sleep(0.02)
+        insert(db, event)
+
+    async def main():
+        async with AsyncStore.connect(url) as store:
+            project = partial(store.project, "bookings", handler=handle, filter=Filter(prefixes=[stream]))
+            instances = asyncio.gather(project(db), project(db), project(open_db))
+            await store.wait_for("bookings", db, outcome, timeout=60)
+            assert bookings(open_db) == [0, 1]
+        await instances
+
+    asyncio.run(main())
+
+
+@only_sqlite
+@pytest.mark.parametrize("has_prefix", [True, False])
+def test_handlers_get_only_application_events_and_deletions(store, stream, catch_up, db, has_prefix):
+    for suffix in ("~", "erased", "erased~"):
+        store.append(stream + suffix, BOOKED)
+    store.erase(stream + "erased")
+    store.append(stream, NewEvent("RequestCompleted", {"result": 1}))
+    events, deletions = [], []
+    catch_up(
+        db,
+        lambda db, event: events.append(event.stream),
+        filter=Filter(prefixes=[stream]) if has_prefix else Filter(names=["Booked", "RequestCompleted"]),
+        on_deletion=lambda db, event: deletions.append(event.data["stream"]),
+        allow_expired=True,
+    )
+    assert [each for each in events if stream in each] == [stream] * 3
+    assert [each for each in deletions if stream in each] == [stream + "erased"]
+
+
+@only_sqlite
+def test_only_missed_events_count_as_expired(store, command, stream, catch_up, open_db, db):
+    catch_up(db, insert)
+    store.append(stream + "~", BOOKED)
+    command("ETRIM", stream, "ALL")
+    store.append(stream, BOOKED)
+    catch_up(db, insert)
+
+    store.append(stream, BOOKED, BOOKED)
+    command("ETRIM", stream, "KEEP", 1)
+    with pytest.raises(ExpiredError, match="expired events of größe"):
+        catch_up(db, insert)
+    catch_up(db, insert, allow_expired=True)
+    assert bookings(open_db) == [0, 1, 2, 4]
+
+
+@only_sqlite
+def test_changed_filter_needs_a_new_name_or_version(store, stream, catch_up, open_db, db):
+    catch_up(db, insert)
+    store.append(stream, BOOKED)
+    with pytest.raises(SierraError, match="new name"):
+        catch_up(db, insert, filter=Filter(prefixes=[stream], names=["Booked"]))
+    catch_up(db, insert, filter=Filter(prefixes=[stream], names=["Booked"], version=1))
+    assert bookings(open_db) == [0, 1, 2]
