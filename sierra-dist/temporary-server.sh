@@ -1,15 +1,13 @@
 # Gives the script that sources this file the directory $work and a server, and removes both at its exit.
 # shellcheck shell=bash
 
-server=''
 work=$(mktemp -d)
-trap '[ -z "$server" ] || kill "$server" || true; wait; rm -rf "$work"' EXIT
+trap 'jobs -p | xargs kill 2>/dev/null || true; wait; rm -rf "$work"' EXIT
 
 # Sets address.
 start_server() { # launcher
   : >"$work/server.log"
   "$1" --dir "$work/store" --client-address 127.0.0.1:0 >"$work/server.log" 2>&1 &
-  server=$!
   for _ in $(seq 600); do
     address=$(sed -n 's/.*ready to receive connections on \([0-9.]*:[0-9]*\):.*/\1/p' "$work/server.log")
     [ -z "$address" ] || return 0

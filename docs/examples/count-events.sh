@@ -1,5 +1,5 @@
 #!/bin/sh
-# Counts all events by name, with EFEED through redis-cli 7 or later, and jq.
+# Counts all events by name, with EFEED through redis-cli 7 or later, jq and flock.
 # The counts and the token are in one file, so the process can be killed and restarted at any time.
 #
 #   ./count-events.sh counts.json [port]
@@ -19,13 +19,22 @@ next_page() { # token
   done
 }
 
-state='{"token":"","counts":{}}'
-[ ! -f "$file" ] || state=$(cat "$file")
+load() {
+  if [ -f "$file" ]; then cat "$file"; else echo '{"token":"","counts":{}}'; fi
+}
+
 while :; do
+  state=$(load)
   token=$(printf '%s' "$state" | jq -r .token)
   next_page "$token"
   state=$(printf '%s' "$state" "$page" | jq -c 'input as $page | .token = $page.token
     | reduce $page.events[].event_name as $name (.; .counts[$name] += 1)')
-  printf '%s\n' "$state" >"$file.new"
-  mv "$file.new" "$file" # stores the counts and the token atomically
+  {
+    flock 9
+    # Discards the page if another process has advanced the token.
+    if [ "$(load | jq -r .token)" = "$token" ]; then
+      printf '%s\n' "$state" >"$file.new"
+      mv "$file.new" "$file" # stores the counts and the token atomically
+    fi
+  } 9>"$file.lock"
 done

@@ -1,3 +1,4 @@
+import sqlite3
 from contextlib import suppress
 
 from sierradb import Event, Filter, NewEvent, Store, Transaction
@@ -15,6 +16,10 @@ def pay(tx: Transaction, order: str) -> str:
     return "paid"
 
 
+def set_status(db: sqlite3.Connection, event: Event) -> None:
+    db.execute("REPLACE INTO orders VALUES (?, ?)", (event.stream, event.name))
+
+
 def send_receipt(event: Event) -> None:
     print("receipt for", event.stream, flush=True)
 
@@ -25,14 +30,11 @@ with Store.connect("redis://127.0.0.1:9090") as store, suppress(KeyboardInterrup
     print(store.decide(pay, "order-17"))
     print(store.decide(pay, "order-17"))
 
-    # Follow: build a read model from the events of all orders.
-    statuses = {}
-    for page in store.follow(filter=Filter(prefixes=["order-"])):
-        for event in page.events:
-            statuses[event.stream] = event.name
-        if page.caught_up:
-            break
-    print(statuses)
+    # Project: apply each event to a SQL table exactly once.
+    db = sqlite3.connect(":memory:")
+    db.execute("CREATE TABLE orders (stream TEXT PRIMARY KEY, status TEXT)")
+    store.project("orders", db, handler=set_status, filter=Filter(prefixes=["order-"]), until_caught_up=True)
+    print(dict(db.execute("SELECT stream, status FROM orders ORDER BY stream")))
 
     # Work: handle each payment at least once, until you press Ctrl-C.
     store.work("receipts", handler=send_receipt, filter=Filter(names=["OrderPaid"]))

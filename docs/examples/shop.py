@@ -38,25 +38,14 @@ def handle_payment(number: str, request_id: str) -> None:
     print(outcome.result)
 
 
-def catch_up(db: sqlite3.Connection) -> int:
-    applied = 0
-    (token,) = db.execute("SELECT token FROM checkpoint").fetchone()
-    for page in store.follow(token, Filter(prefixes=["order-"])):
-        with db:  # One transaction stores the rows and the token.
-            for event in page.events:
-                db.execute("REPLACE INTO orders VALUES (?, ?)", (event.stream, event.name))
-            db.execute("UPDATE checkpoint SET token = ?", (page.token,))
-        applied += len(page.events)
-        if page.caught_up:  # A service would keep following.
-            break
-    return applied
+def set_status(db: sqlite3.Connection, event: Event) -> None:
+    db.execute("REPLACE INTO orders VALUES (?, ?)", (event.stream, event.name))
 
 
 def list_orders() -> None:
     db = sqlite3.connect("orders.db")
     db.execute("CREATE TABLE IF NOT EXISTS orders (stream TEXT PRIMARY KEY, status TEXT)")
-    db.execute("CREATE TABLE IF NOT EXISTS checkpoint AS SELECT '' AS token")
-    print("new events:", catch_up(db))
+    store.project("orders", db, handler=set_status, filter=Filter(prefixes=["order-"]), until_caught_up=True)
     for stream, status in db.execute("SELECT stream, status FROM orders ORDER BY stream"):
         print(stream, status)
 
