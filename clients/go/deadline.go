@@ -2,6 +2,7 @@ package sierradb
 
 import (
 	"fmt"
+	"log/slog"
 	"strconv"
 	"time"
 )
@@ -13,8 +14,8 @@ const never = "NEVER"
 func (tx *Tx) SetDeadline(stream string, after time.Duration, event NewEvent) {
 	tx.requireRunning()
 	if err := checkUnit("SetDeadline", after); err != nil {
-		tx.fail(err)
-		return
+		// A computed duration, such as time.Until(due), can be this short.
+		slog.Warn("sierradb: the deadline fires at once", "stream", stream, "error", err)
 	}
 	millis := max(0, after.Milliseconds())
 	if after%time.Millisecond > 0 { // a deadline is never early

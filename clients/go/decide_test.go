@@ -83,16 +83,21 @@ func TestResultMustSurviveItsReceipt(t *testing.T) {
 }
 
 func TestUnusableDeadlineFailsTheDecision(t *testing.T) {
-	for _, step := range []func(*Tx){
-		func(tx *Tx) { tx.SetDeadline("a", 1800, added) },
-		func(tx *Tx) { tx.SetDeadlineAt("a", time.Time{}, added) },
-	} {
-		_, err := Decide(t.Context(), scriptedStore(), func(tx *Tx) (int, error) {
-			step(tx)
-			return 0, nil
-		})
-		contains(t, errorAs[*Error](t, err).Message, "SetDeadline")
-	}
+	_, err := Decide(t.Context(), scriptedStore(), func(tx *Tx) (int, error) {
+		tx.SetDeadlineAt("a", time.Time{}, added)
+		return 0, nil
+	})
+	contains(t, errorAs[*Error](t, err).Message, "SetDeadlineAt")
+}
+
+func TestDeadlineInBareSecondsIsLogged(t *testing.T) {
+	log := captureLog(t)
+	_, err := Decide(t.Context(), scriptedStore(), func(tx *Tx) (int, error) {
+		tx.SetDeadline("a", 1800, added)
+		return 0, ErrTrimmed
+	})
+	errorIs(t, err, ErrTrimmed)
+	contains(t, log.String(), "1800*time.Second")
 }
 
 func TestUnansweredReadFailsTheDecision(t *testing.T) {
