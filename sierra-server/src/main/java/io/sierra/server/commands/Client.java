@@ -187,6 +187,7 @@ public final class Client implements RequestHandler {
         CommandEntry command = null;
         try {
             command = commandOf(request);
+            detectInteractiveShell(request);
             rejectedTransaction.requireOutside(command, connection.hasPendingInput());
             authorizer.trackUser();
             if (access().isLimited() && !authorizer.authorizes(command, request)) {
@@ -198,6 +199,13 @@ public final class Client implements RequestHandler {
             dispatch(command, request, commands.parse(command, request, this), finished);
         } catch (RefusedException e) {
             reject(command, e.text());
+        }
+    }
+
+    /** Precedes authorization, because redis-cli asks only once, even if the user logs in later. */
+    private void detectInteractiveShell(Arguments request) {
+        if (request.count() == 2 && request.is(0, "COMMAND") && request.is(1, "DOCS")) {
+            session().onDocsRequested();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.sierra.server.connection;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
@@ -18,6 +19,8 @@ public final class Session {
     private final long id;
     private final long startedAtNanos = System.nanoTime();
     private boolean negotiated;
+    private boolean hasSentHello;
+    private boolean hasRequestedDocs;
     @Published private volatile ClientIdentity identity;
     @Published private volatile SessionMode mode = new SessionMode(0, 0, NO_TRANSACTION);
     @Published private volatile @Nullable KnownCommand lastCommand;
@@ -48,6 +51,30 @@ public final class Session {
     public void negotiate(RespVersion wanted) {
         negotiated = true;
         identity = new ClientIdentity(wanted, name(), libraryName(), libraryVersion());
+    }
+
+    /** Records a HELLO, with or without a version. */
+    @Internal
+    public void onHello() {
+        hasSentHello = true;
+    }
+
+    /** Records the {@code COMMAND DOCS} with which an interactive redis-cli starts. */
+    @Internal
+    public void onDocsRequested() {
+        hasRequestedDocs = true;
+    }
+
+    /** Switches an interactive redis-cli to RESP3, whose pushes it prints even without HELLO. */
+    @Internal
+    public void enablePushesIfInteractive() {
+        if (hasRequestedDocs
+                && !hasSentHello
+                && libraryName().isEmpty()
+                && defaultProtocol == DefaultProtocol.AUTO) {
+            identity =
+                    new ClientIdentity(RespVersion.RESP3, name(), libraryName(), libraryVersion());
+        }
     }
 
     public String name() {
@@ -134,6 +161,7 @@ public final class Session {
 
     public void reset() {
         negotiated = false;
+        hasSentHello = false;
         identity = new ClientIdentity(RespVersion.RESP2, "", libraryName(), libraryVersion());
     }
 

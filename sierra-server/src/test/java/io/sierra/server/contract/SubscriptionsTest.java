@@ -385,6 +385,34 @@ class SubscriptionsTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"ESUB s FROM LATEST", "EPSUB *", "EPSUB * WITH GROUP g"})
+    void interactiveRedisCli_switchesToResp3AtItsFirstSubscription(String command)
+            throws IOException {
+        try (RespClient shell = server.connect()) {
+            assertThat(shell.call("COMMAND", "DOCS")).startsWith("*");
+            assertThat(shell.call("CLIENT", "INFO")).contains("resp=2");
+
+            subscribe(shell, 1, command.split(" "));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "COMMAND DOCS, HELLO",
+        "HELLO 2, COMMAND DOCS",
+        "CLIENT SETINFO LIB-NAME jedis, COMMAND DOCS",
+        "COMMAND DOCS esub, COMMAND COUNT"
+    })
+    void otherReaderOfCommandDocs_staysInResp2(String first, String second) throws IOException {
+        try (RespClient library = server.connect()) {
+            library.call(first.split(" "));
+            library.call(second.split(" "));
+
+            assertThat(library.call("ESUB", "s")).startsWith("-NOPROTO ");
+        }
+    }
+
     @Test
     void subscriptionInResp2_isRejected() throws IOException {
         try (RespClient old = server.connect()) {

@@ -127,6 +127,7 @@ public final class ClientSubscriptions implements ClientState {
     }
 
     private void requireSubscribable(@Nullable Failure problem) {
+        client.session().enablePushesIfInteractive();
         if (client.session().version() != RespVersion.RESP3) {
             throw new RefusedException(NO_PUSHES);
         }

@@ -98,6 +98,7 @@ public final class HelloCommand extends ImmediateCommand {
     /** Writes the reply. The keys are bulk strings, because redis-cli aborts on other types. */
     private static void writeReply(Client client) {
         Session session = client.session();
+        session.onHello();
         RespWriter out = client.reply();
         int node = client.node().index();
         out.mapHeader(node < 0 ? 9 : 11);
