@@ -1,5 +1,6 @@
 package io.sierra.server.access;
 
+import io.sierra.storage.io.InodeShortage;
 import io.sierra.storage.io.internal.FileOwnership;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -20,11 +21,12 @@ final class PrivateFileWriter {
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))
         };
         Path written =
-                Files.createTempFile(
-                        target.getParent(),
-                        target.getFileName().toString(),
-                        ".tmp",
-                        isPosix ? owner : new FileAttribute<?>[] {});
+                InodeShortage.explaining(() ->
+                        Files.createTempFile(
+                                target.getParent(),
+                                target.getFileName().toString(),
+                                ".tmp",
+                                isPosix ? owner : new FileAttribute<?>[] {}));
         try {
             Files.writeString(written, text, StandardCharsets.UTF_8);
             if (isPosix && Files.exists(target)) {

@@ -30,6 +30,7 @@ import io.sierra.protocol.reply.Failure.TransactionTooLarge;
 import io.sierra.protocol.reply.Failure.WriteDelayed;
 import io.sierra.protocol.reply.Failure.WriteFailed;
 import io.sierra.protocol.reply.Failure.WrongExpectedVersion;
+import io.sierra.storage.internal.BulkWriteRule;
 import java.time.Duration;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -81,7 +82,8 @@ public final class ErrorReplies {
                             "disk full, "
                                     + usable
                                     + " bytes are left; nothing was written, appends resume when"
-                                    + " disk space is available");
+                                    + " disk space is available"
+                                    + inodeHint(usable));
             case AllocationFailed(var bucket, var reason) ->
                     operationFailed(
                             ("bucket "
@@ -248,5 +250,13 @@ public final class ErrorReplies {
 
     private static String text(ErrorCode code, String message) {
         return code.name() + ' ' + message;
+    }
+
+    /** The nodes of a cluster tell each other only that they cannot write, and their free space. */
+    private static String inodeHint(long usableBytes) {
+        return usableBytes > 2 * BulkWriteRule.RESERVED_BYTES
+                ? "; a node with this much space may have run out of inodes (see df -i), and logs"
+                        + " the cause"
+                : "";
     }
 }

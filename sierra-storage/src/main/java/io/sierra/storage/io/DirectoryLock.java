@@ -144,7 +144,8 @@ final class DirectoryLock {
     private static RandomAccessFile open(Path directory, String mode, OpenOption... options)
             throws IOException {
         Path path = directory.resolve(NAME);
-        FileChannel.open(path, options).close(); // for its more specific exceptions
+        // A channel throws more specific exceptions.
+        InodeShortage.explaining(() -> FileChannel.open(path, options)).close();
         return new RandomAccessFile(path.toFile(), mode);
     }
 

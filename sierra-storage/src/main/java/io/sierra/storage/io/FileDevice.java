@@ -112,7 +112,8 @@ public final class FileDevice implements Device {
 
     @Override
     public DeviceFile create(String path) throws IOException {
-        DeviceFile file = openChannel(path, CREATE_NEW, READ, WRITE);
+        DeviceFile file =
+                InodeShortage.explaining(() -> openChannel(path, CREATE_NEW, READ, WRITE));
         FileOwnership.assign(resolve(path));
         return file;
     }
@@ -270,7 +271,9 @@ public final class FileDevice implements Device {
 
     @Override
     public void createLink(String path, String target) throws IOException {
-        FileOwnership.assign(Files.createSymbolicLink(resolve(path), Path.of(target)));
+        FileOwnership.assign(
+                InodeShortage.explaining(
+                        () -> Files.createSymbolicLink(resolve(path), Path.of(target))));
     }
 
     /** Opens another directory without resolving symbolic links, which may be redirected. */

@@ -17,7 +17,7 @@ public final class Scratch implements AutoCloseable {
     public synchronized Device device() throws IOException {
         Device created = device;
         if (created == null) {
-            directory = Files.createTempDirectory("sierradb-index");
+            directory = InodeShortage.explaining(() -> Files.createTempDirectory("sierradb-index"));
             created = FileDevice.open(directory);
             device = created;
         }

@@ -27,6 +27,7 @@ record SystemCall(MemorySegment function) {
     static final SystemCall OPEN = named("open");
     static final SystemCall FALLOCATE = named("fallocate");
     static final SystemCall CLOSE = named("close");
+    static final SystemCall STATVFS = named("statvfs");
 
     @SuppressWarnings("restricted")
     private static @Nullable MethodHandle link() {

@@ -1,5 +1,6 @@
 package io.sierra.storage.backup.internal;
 
+import io.sierra.storage.io.InodeShortage;
 import io.sierra.storage.io.internal.FileOwnership;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -79,7 +80,7 @@ public record BackupTimes(Path directory) {
     /** Replaces a file. Writers with different names do not share a temporary file. */
     private void write(String name, Object value, String writer) throws IOException {
         Path temporary = directory.resolve(writer + ".tmp");
-        Files.writeString(temporary, value + "\n");
+        InodeShortage.explaining(() -> Files.writeString(temporary, value + "\n"));
         FileOwnership.assign(temporary);
         Files.move(temporary, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
     }

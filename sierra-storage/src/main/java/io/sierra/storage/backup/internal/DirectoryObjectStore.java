@@ -1,6 +1,7 @@
 package io.sierra.storage.backup.internal;
 
 import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.InodeShortage;
 import io.sierra.storage.io.internal.FileOwnership;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -45,9 +46,10 @@ public final class DirectoryObjectStore implements ObjectStore {
         Path temporary = temporarySibling(path);
         boolean isCreated = true;
         try {
-            FileOwnership.assign(Files.write(temporary, contents));
+            FileOwnership.assign(InodeShortage.explaining(() -> Files.write(temporary, contents)));
             sync(temporary);
-            Files.createLink(path, temporary); // Unlike a rename, fails if the name exists.
+            // Unlike a rename, a link fails if the name exists.
+            InodeShortage.explaining(() -> Files.createLink(path, temporary));
         } catch (FileAlreadyExistsException e) {
             isCreated = false;
         } finally {
@@ -62,7 +64,7 @@ public final class DirectoryObjectStore implements ObjectStore {
         Path path = root.resolve(key);
         Path temporary = temporarySibling(path);
         try {
-            FileOwnership.assign(Files.copy(file, temporary));
+            FileOwnership.assign(InodeShortage.explaining(() -> Files.copy(file, temporary)));
             sync(temporary);
             Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
         } finally {

@@ -2,6 +2,7 @@ package io.sierra.storage.io.internal;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import io.sierra.storage.io.InodeShortage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,7 +79,7 @@ public final class FileOwnership {
             createDirectories(parent);
         }
         if (!Files.isDirectory(directory)) { // "new/.." exists as soon as its parent does
-            assign(Files.createDirectories(directory));
+            assign(InodeShortage.explaining(() -> Files.createDirectories(directory)));
         }
     }
 

@@ -2,6 +2,7 @@ package io.sierra.storage.backup.internal.targets;
 
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.io.InodeShortage;
 import io.sierra.storage.io.internal.FileOwnership;
 import java.io.Closeable;
 import java.io.IOException;
@@ -19,14 +20,14 @@ record StagingDirectory(Path path, Device device) implements Closeable {
 
     static StagingDirectory createIn(Path parent) throws IOException {
         FileOwnership.createDirectories(parent);
-        Path path = Files.createTempDirectory(parent, PREFIX);
+        Path path = InodeShortage.explaining(() -> Files.createTempDirectory(parent, PREFIX));
         try (DirectoryStream<Path> siblings = Files.newDirectoryStream(parent, PREFIX + "*")) {
             for (Path sibling : siblings) {
                 removeIfAbandoned(sibling, path);
             }
         }
         StagingDirectory staging = lock(path);
-        Files.createFile(path.resolve(MARKER));
+        InodeShortage.explaining(() -> Files.createFile(path.resolve(MARKER)));
         return staging;
     }
 

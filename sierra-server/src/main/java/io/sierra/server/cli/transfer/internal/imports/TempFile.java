@@ -1,5 +1,6 @@
 package io.sierra.server.cli.transfer.internal.imports;
 
+import io.sierra.storage.io.InodeShortage;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -19,7 +20,8 @@ final class TempFile implements AutoCloseable {
     TempFile() throws IOException {
         channel =
                 FileChannel.open(
-                        Files.createTempFile("sierradb-import", null),
+                        InodeShortage.explaining(
+                                () -> Files.createTempFile("sierradb-import", null)),
                         StandardOpenOption.READ,
                         StandardOpenOption.WRITE,
                         StandardOpenOption.DELETE_ON_CLOSE);
