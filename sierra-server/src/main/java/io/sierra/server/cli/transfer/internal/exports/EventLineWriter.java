@@ -147,12 +147,15 @@ public final class EventLineWriter implements AutoCloseable {
         Optional<String> text = JsonText.decode(data);
         if (text.isEmpty() || isShorterAsBase64(text.get())) {
             generator.writeBinaryField(field + "_base64", data);
-        } else if (JsonText.standsForItself(text.get())) {
+            return;
+        }
+        String json = embedsAllJson ? UnpairedSurrogates.replaceIn(text.get()) : text.get();
+        if (JsonText.standsForItself(json)) {
             generator.writeFieldName(field);
-            generator.writeRawValue(text.get());
-        } else if (embedsAllJson && JsonText.isValue(text.get())) {
+            generator.writeRawValue(json);
+        } else if (embedsAllJson && JsonText.isValue(json)) {
             generator.writeFieldName(field);
-            generator.writeRawValue(text.get().replace('\n', ' ').replace('\r', ' ').strip());
+            generator.writeRawValue(json.replace('\n', ' ').replace('\r', ' ').strip());
         } else {
             generator.writeStringField(field, text.get());
         }

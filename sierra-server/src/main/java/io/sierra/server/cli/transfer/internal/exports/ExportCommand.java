@@ -12,13 +12,9 @@ import io.sierra.server.cli.transfer.internal.remote.ExportScanSpec;
 import io.sierra.server.cli.transfer.internal.remote.ReconnectingClient;
 import io.sierra.storage.internal.SnapshotStreamNaming;
 import java.io.BufferedOutputStream;
-import java.io.FileDescriptor;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,7 +69,9 @@ public final class ExportCommand extends RemoteCommand {
     @Option(
             names = {"-o", "--output"},
             paramLabel = "FILE",
-            description = "Output file. Default: standard output.")
+            description =
+                    "File, named pipe or device to write to. An existing file keeps its mode and"
+                            + " links. Default: -, which is standard output.")
     private @Nullable Path output;
 
     @Option(
@@ -87,28 +85,25 @@ public final class ExportCommand extends RemoteCommand {
             names = "--embed-json",
             description =
                     "Write every JSON payload and metadata as JSON, for analysis. Line breaks"
-                            + " become spaces, so an import of the file may store different bytes.")
+                        + " become spaces, and unpaired surrogates become U+FFFD, so an import of"
+                        + " the file may store different bytes.")
     private boolean embedsJson;
 
     @Override
     public Integer call() throws IOException {
         checkSelection();
         Progress progress = progress(Progress.Unit.EVENTS);
-        try (ReconnectingClient link = new ReconnectingClient(server(), RECONNECT_TIMEOUT)) {
+        // The output opens first, so that the reader of a pipe also ends if the server is down.
+        try (ExportOutput destination = ExportOutput.open(output);
+                ReconnectingClient link = new ReconnectingClient(server(), RECONNECT_TIMEOUT)) {
             List<ExportScanSpec> scans =
                     new FilterPushdown(filter, scans(link), link).filteredScans();
             DeadlineExporter deadlines = filter.includesDeadlines() ? deadlines(link) : null;
-            if (output == null) {
-                long written =
-                        export(
-                                link,
-                                scans,
-                                deadlines,
-                                new FileOutputStream(FileDescriptor.out),
-                                progress);
+            long written = export(link, scans, deadlines, destination.stream(), progress);
+            destination.commit();
+            if (destination.isStandardOutput()) {
                 progress.end(summary(written, progress));
             } else {
-                long written = exportTo(output, link, scans, deadlines, progress);
                 progress.clear();
                 out().println(summary(written, progress));
                 out().flush();
@@ -214,25 +209,6 @@ public final class ExportCommand extends RemoteCommand {
 
     private static String summary(long written, Progress progress) {
         return "%,d events in %.1f s".formatted(written, progress.seconds());
-    }
-
-    /** Exports to a temporary file and renames it to {@code file} once it is complete. */
-    private long exportTo(
-            Path file,
-            ReconnectingClient link,
-            List<ExportScanSpec> scans,
-            @Nullable DeadlineExporter deadlines,
-            Progress progress)
-            throws IOException {
-        Path partialFile = file.resolveSibling(file.getFileName() + ".part");
-        try {
-            long written =
-                    export(link, scans, deadlines, Files.newOutputStream(partialFile), progress);
-            Files.move(partialFile, file, StandardCopyOption.REPLACE_EXISTING);
-            return written;
-        } finally {
-            Files.deleteIfExists(partialFile);
-        }
     }
 
     private long export(

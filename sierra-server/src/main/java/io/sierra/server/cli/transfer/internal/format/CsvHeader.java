@@ -7,6 +7,7 @@ import io.sierra.server.cli.tool.CommandFailedException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -101,8 +102,13 @@ public record CsvHeader(String above, String row) {
 
     private List<String> fields(LineSyntax syntax) {
         String text = new String(row.getBytes(ISO_8859_1), UTF_8).replace("\"", "");
-        return Stream.of(text.split("[" + separator() + "]", -1))
-                .map(cell -> String.valueOf(syntax.fieldOf(columnOf(cell))))
+        List<String> columns =
+                Stream.of(text.split("[" + separator() + "]", -1))
+                        .map(CsvHeader::columnOf)
+                        .toList();
+        Map<String, String> aliases = ReplyFormat.aliasesIn(columns, syntax);
+        return columns.stream()
+                .map(column -> aliases.getOrDefault(column, syntax.fieldOf(column)))
                 .toList();
     }
 }

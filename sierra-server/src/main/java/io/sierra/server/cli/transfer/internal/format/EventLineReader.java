@@ -25,6 +25,7 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -78,6 +79,7 @@ public final class EventLineReader {
     private final ChunkedBuffer line;
     private final JsonParser parser;
     private final LineSyntax syntax;
+    private final ReplyFormat reply;
     private final Consumer<String> notes;
     private final Consumer<String> onField;
     private final List<String> columns = new ArrayList<>();
@@ -100,12 +102,14 @@ public final class EventLineReader {
             ChunkedBuffer line,
             JsonParser parser,
             LineSyntax syntax,
+            ReplyFormat reply,
             Consumer<String> notes,
             Consumer<String> onField) {
         this.onField = onField;
         this.line = line;
         this.parser = parser;
         this.syntax = syntax;
+        this.reply = reply;
         this.notes = notes;
     }
 
@@ -120,7 +124,12 @@ public final class EventLineReader {
             throw new BadLineException("the line is not UTF-8");
         }
         try (JsonParser parser = line.parser(FACTORY)) {
-            return new EventLineReader(line, parser, syntax, notes, onField).read();
+            EventLineReader reader =
+                    new EventLineReader(line, parser, syntax, ReplyFormat.NONE, notes, onField);
+            reader.readFields();
+            return reader.stream == null || reader.name == null
+                    ? reader.readAsReply()
+                    : reader.event();
         } catch (StreamConstraintsException e) {
             throw new BadLineException(
                     "a string exceeds the memory limit of %,d characters;"
@@ -142,7 +151,28 @@ public final class EventLineReader {
         }
     }
 
-    private EventLine read() throws IOException, BadLineException {
+    /** Reads the line again, because a reply's last fields determine the meaning of the others. */
+    private EventLine readAsReply() throws IOException, BadLineException {
+        Map<String, String> aliases = ReplyFormat.aliasesIn(columns, syntax);
+        if (aliases.isEmpty()) {
+            return event();
+        }
+        try (JsonParser encodings = line.parser(FACTORY);
+                JsonParser fields = line.parser(FACTORY)) {
+            EventLineReader reader =
+                    new EventLineReader(
+                            line,
+                            fields,
+                            syntax,
+                            ReplyFormat.read(aliases, encodings),
+                            notes,
+                            onField);
+            reader.readFields();
+            return reader.event();
+        }
+    }
+
+    private void readFields() throws IOException, BadLineException {
         if (parser.nextToken() != JsonToken.START_OBJECT) {
             throw new BadLineException(
                     "a line must hold a JSON object"
@@ -151,15 +181,16 @@ public final class EventLineReader {
                                     : ""));
         }
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
-            columns.add(parser.currentName());
-            String field = syntax.fieldOf(parser.currentName());
+            String column = parser.currentName();
+            columns.add(column);
+            String field = reply.aliases().getOrDefault(column, syntax.fieldOf(column));
             onField.accept(field);
             if (!field.isEmpty() && !seen.add(field.replace("_base64", ""))) {
                 throw new BadLineException(field + " is given twice");
             }
             parser.nextToken();
             // A table has null where a line would omit the field.
-            if (!syntax.isTable() || !parser.hasToken(JsonToken.VALUE_NULL)) {
+            if (!syntax.isTable() || !parser.hasToken(JsonToken.VALUE_NULL) || isVerbatim(field)) {
                 readField(field);
             }
         }
@@ -172,7 +203,6 @@ public final class EventLineReader {
                                             + " with tr '\\r' '\\n')"
                                     : ""));
         }
-        return event();
     }
 
     private void readField(String field) throws IOException, BadLineException {
@@ -197,7 +227,9 @@ public final class EventLineReader {
             case "partition_sequence" -> partitionSequence = readPosition(partitionSequence);
             case ERASED -> parser.skipChildren();
             default -> {
-                unknown.add(parser.currentName());
+                if (!reply.ignores(parser.currentName())) {
+                    unknown.add(parser.currentName());
+                }
                 parser.skipChildren();
             }
         }
@@ -259,6 +291,7 @@ public final class EventLineReader {
         if (data.length < 2
                 || data[0] != '\\'
                 || isExported()
+                || reply.encodings().containsKey(field)
                 || syntax.bytea() == LineSyntax.Bytea.KEEP
                 || columns.stream().map(syntax::fieldOf).noneMatch(field::equals)) {
             return data;
@@ -387,15 +420,23 @@ public final class EventLineReader {
         }
     }
 
+    /** Returns true if even a string or null is to be stored as JSON. */
+    private boolean isVerbatim(String field) {
+        return reply.isJson(field) && !syntax.isCsv();
+    }
+
     private byte[] data(String field) throws IOException, BadLineException {
-        if (parser.hasToken(JsonToken.VALUE_STRING)) {
+        if (reply.isBase64(field)) {
+            return base64(field);
+        }
+        if (parser.hasToken(JsonToken.VALUE_STRING) && !isVerbatim(field)) {
             ChunkedBuffer bytes = new ChunkedBuffer();
             try (Writer text = new OutputStreamWriter(bytes, StandardCharsets.UTF_8.newEncoder())) {
                 parser.getText(text);
             }
             return bytes.copy(0, bytes.lengthBytes());
         }
-        if (parser.hasToken(JsonToken.VALUE_NULL)) {
+        if (parser.hasToken(JsonToken.VALUE_NULL) && !isVerbatim(field)) {
             return NO_BYTES;
         }
         if (parser.currentToken().isNumeric()) {
@@ -403,6 +444,7 @@ public final class EventLineReader {
         }
         int start = (int) parser.currentTokenLocation().getByteOffset();
         try {
+            parser.finishToken();
             parser.skipChildren();
         } catch (StreamConstraintsException e) {
             throw new BadLineException(

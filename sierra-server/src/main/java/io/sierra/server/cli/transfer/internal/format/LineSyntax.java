@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param fields by column name, the field that {@code --map} assigns
  * @param bytea null to keep hexadecimal text unless it encodes a JSON object
  * @param isTable true for CSV, an array or mapped columns
+ * @param isCsv true if all values are strings, even those that hold JSON
  */
 public record LineSyntax(
         @Nullable TimestampUnit unit,
@@ -20,6 +21,7 @@ public record LineSyntax(
         Map<String, String> fields,
         @Nullable Bytea bytea,
         boolean isTable,
+        boolean isCsv,
         DateColumn dates) {
     /** The fields that {@code --map} can assign. */
     public static final List<String> MAPPABLE =

@@ -36,7 +36,7 @@ public @Command(
         footer = {
             "  sierradb import events.jsonl.gz --address 127.0.0.1:9090",
             "  sierradb import events.jsonl --timestamps s",
-            "  sierradb import events.csv --map stream=stream_id,name=type,payload=data --check",
+            "  sierradb import events.csv --map stream=aggregate,name=type,payload=data --check",
             "  sierradb import erased.jsonl --erase",
             "  sierradb export --address old:9090 | sierradb import - --address new:9090"
         }) final class ImportCommand extends RemoteCommand {

@@ -151,6 +151,7 @@ public final class ImportOptions {
                 fieldsByColumn(),
                 bytea == null && isTable ? LineSyntax.Bytea.DECODE : bytea,
                 isTable,
+                /* isCsv= */ actual == ImportFormat.CSV || actual == ImportFormat.MYSQL,
                 dates);
     }
 

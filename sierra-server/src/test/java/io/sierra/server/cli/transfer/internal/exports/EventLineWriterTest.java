@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 final class EventLineWriterTest {
@@ -57,8 +58,41 @@ final class EventLineWriterTest {
         assertThat(plain).isBetween(500, 4_000);
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    {"a":"x\\ud83d"}                | {"a":"x\\ufffd"}
+                    {"\\uDE00":1}                   | {"\\ufffd":1}
+                    "\\ude00\\ud83d"                | "\\ufffd\\ufffd"
+                    ["\\ud83d\\ud83d\\uDE00"]       | ["\\ufffd\\ud83d\\uDE00"]
+                    ["\\\\ud83d\\ude00$1"]          | ["\\\\ud83d\\ufffd$1"]
+                    ["\\ud83d","\\ude00","\\u00e9"] | ["\\ufffd","\\ufffd","\\u00e9"]
+                    """)
+    void unpairedSurrogates_areReplacedOnlyWhenEmbeddingAllJson(String stored, String embedded)
+            throws IOException {
+        ByteArrayOutputStream forAnalysis = new ByteArrayOutputStream();
+        ByteArrayOutputStream forImport = new ByteArrayOutputStream();
+
+        write(
+                stored.getBytes(UTF_8),
+                JsonText.FACTORY.createGenerator(forAnalysis),
+                /* embedsAllJson= */ true);
+        write(stored.getBytes(UTF_8), JsonText.FACTORY.createGenerator(forImport));
+
+        assertThat(forAnalysis.toString(UTF_8))
+                .contains("\"payload\":" + embedded + ",\"metadata\":" + embedded);
+        assertThat(forImport.toString(UTF_8)).doesNotContain("ufffd");
+    }
+
     private static void write(byte[] payload, JsonGenerator generator) throws IOException {
-        try (EventLineWriter writer = new EventLineWriter(generator, /* embedsAllJson= */ false)) {
+        write(payload, generator, /* embedsAllJson= */ false);
+    }
+
+    private static void write(byte[] payload, JsonGenerator generator, boolean embedsAllJson)
+            throws IOException {
+        try (EventLineWriter writer = new EventLineWriter(generator, embedsAllJson)) {
             writer.write(
                     new EventLineWriter.Event(
                             "s",

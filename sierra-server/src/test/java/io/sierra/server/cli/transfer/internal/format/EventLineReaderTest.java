@@ -219,6 +219,41 @@ final class EventLineReaderTest {
         assertThat(new String(event.payload(), StandardCharsets.UTF_8)).isEqualTo(payload);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "json, '{ }', '{ }'",
+        "json, \"a\", \"a\"",
+        "json, null, null",
+        "text, \"a\", a",
+        "base64, \"YQ==\", a"
+    })
+    void read_eventOfAReply_followsItsEncoding(String encoding, String value, String stored)
+            throws Exception {
+        EventLine event =
+                read(
+                        "{\"transaction_id\":\"t\",\"payload\":%s,\"stream_id\":\"s\",\"event_name\":\"n\",\"payload_encoding\":\"%s\"}"
+                                .formatted(value, encoding));
+
+        assertThat(event.stream()).isEqualTo("s");
+        assertThat(event.name()).isEqualTo("n");
+        assertThat(event.payload()).asString(StandardCharsets.UTF_8).isEqualTo(stored);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "stream, unknown field stream_id",
+        "payload_bytes, unknown field payload_bytes",
+        "payload_encoding, payload_encoding must be"
+    })
+    void read_ambiguousOrShortenedReply_isRejected(String field, String problem) {
+        assertThatExceptionOfType(BadLineException.class)
+                .isThrownBy(() ->
+                        read(
+                                "{\"stream_id\":\"s\",\"event_name\":\"n\",\"%s\":\"9\"}"
+                                        .formatted(field)))
+                .withMessageStartingWith(problem);
+    }
+
     private static EventLine read(String line) throws BadLineException {
         return read(line, null);
     }
@@ -233,6 +268,6 @@ final class EventLineReaderTest {
     }
 
     private static LineSyntax syntax(@Nullable TimestampUnit unit) {
-        return new LineSyntax(unit, null, Map.of(), null, false, new DateColumn(() -> {}));
+        return new LineSyntax(unit, null, Map.of(), null, false, false, new DateColumn(() -> {}));
     }
 }

@@ -44,6 +44,14 @@ final class ImportFormatTest {
     static Stream<List<String>> equalFiles() {
         return Stream.of(
                 List.of(
+                        "Stream ID,event_name,timestamp,payload,payload_encoding\n"
+                                + "s,N,1714979289123,'{''a'':''é\\n''}',json"),
+                List.of(
+                        "[{'stream':'s','event_name':'N','timestamp':1714979289123,'payload':{'a':'é\\n'}}]"),
+                List.of(
+                        "{'stream_id':'s','event_name':'N','timestamp':1714979289123,'data':{'a':'é\\n'}}",
+                        "--map=payload=data"),
+                List.of(
                         "stream, name, timestamp, payload\n"
                                 + "s, N, 1714979289123, '{''a'':''é\\n''}'"),
                 List.of(
