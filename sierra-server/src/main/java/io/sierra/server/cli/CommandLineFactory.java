@@ -2,6 +2,7 @@ package io.sierra.server.cli;
 
 import io.sierra.server.cli.cluster.ClusterCommand;
 import io.sierra.server.cli.cluster.RecoverCommand;
+import io.sierra.server.cli.store.StoreCommand;
 import io.sierra.server.cli.store.StoreCommands;
 import io.sierra.server.cli.tool.ToolCommand;
 import io.sierra.server.cli.tool.Version;
@@ -10,6 +11,7 @@ import io.sierra.server.config.Host;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,7 +27,9 @@ import picocli.CommandLine.ParseResult;
 final class CommandLineFactory {
     private static final int HELP_WIDTH_COLUMNS = 100;
 
-    private static final Set<String> FORWARDED_FLAGS = Set.of("--dir", "--config");
+    /** The server flags that a {@link StoreCommand} does not declare. */
+    private static final Set<ServerFlag> ADDED_FLAGS =
+            EnumSet.complementOf(EnumSet.of(ServerFlag.DIR, ServerFlag.CONFIG));
 
     private CommandLineFactory() {}
 
@@ -33,6 +37,7 @@ final class CommandLineFactory {
     static CommandLine create(Host host, RunServerCommand server, String... arguments) {
         CommandLine commandLine = new CommandLine(new StartCommand(server).spec);
         addSubcommands(commandLine, host, arguments);
+        addServerFlagsToOfflineTools(commandLine);
         ArgumentConverters.register(commandLine);
         listCommandsFirst(commandLine);
         commandLine.setAllowSubcommandsAsOptionParameters(
@@ -42,6 +47,7 @@ final class CommandLineFactory {
             if (parsed.hasSubcommand()) {
                 LogControl.useStandardError();
                 forwardFlags(parsed);
+                applyServerFlags(parsed.asCommandLineList().getLast());
             }
             return new CommandLine.RunLast().execute(parsed);
         });
@@ -81,6 +87,25 @@ final class CommandLineFactory {
         root.addSubcommand(new HelpCommand(root));
     }
 
+    /** Lets the commands that work on a node's files accept the command line of that node. */
+    private static void addServerFlagsToOfflineTools(CommandLine command) {
+        if (command.getCommand() instanceof StoreCommand) {
+            ADDED_FLAGS.forEach(flag ->
+                    command.getCommandSpec().addOption(optionOf(flag).hidden(true).build()));
+        }
+        command.getSubcommands().values().forEach(CommandLineFactory::addServerFlagsToOfflineTools);
+    }
+
+    private static void applyServerFlags(CommandLine command) {
+        if (command.getCommand() instanceof StoreCommand tool) {
+            ServerArguments arguments = arguments(command, ADDED_FLAGS);
+            tool.useServerFlags(arguments.settings());
+            if (!arguments.log().isEmpty()) {
+                LogControl.apply(arguments.log());
+            }
+        }
+    }
+
     private static void listCommandsFirst(CommandLine root) {
         List<String> commands =
                 List.of(
@@ -94,8 +119,8 @@ final class CommandLineFactory {
     }
 
     /**
-     * Forwards {@code --dir} and {@code --config} to the subcommand if they precede it, as the
-     * subcommand would otherwise use the wrong store. Warns that other server flags are ignored.
+     * Forwards the server flags that precede an offline tool, which would otherwise use the wrong
+     * store. Warns that other subcommands ignore these flags.
      */
     private static void forwardFlags(ParseResult parsed) {
         CommandLine command = parsed.asCommandLineList().getLast();
@@ -105,7 +130,7 @@ final class CommandLineFactory {
             if (flag.type() != String.class) {
                 continue; // --help and --version
             }
-            if (subcommandOption == null || !FORWARDED_FLAGS.contains(name)) {
+            if (subcommandOption == null || !(command.getCommand() instanceof StoreCommand)) {
                 command.getErr()
                         .printf(
                                 "sierradb: ignoring %s before %s: this flag applies only to the"
@@ -168,23 +193,29 @@ final class CommandLineFactory {
                         "  sierradb --dir /var/lib/sierradb --client-address 127.0.0.1:9090",
                         "  sierradb --config /etc/sierradb/sierra.toml --log debug");
         for (ServerFlag flag : ServerFlag.values()) {
-            spec.addOption(
-                    OptionSpec.builder(flag.names().toArray(String[]::new))
-                            .type(String.class)
-                            .arity("1")
-                            .paramLabel(flag.valueLabel())
-                            .description(flag.description())
-                            .build());
+            spec.addOption(optionOf(flag).build());
         }
         return spec;
     }
 
+    private static OptionSpec.Builder optionOf(ServerFlag flag) {
+        return OptionSpec.builder(flag.names().toArray(String[]::new))
+                .type(String.class)
+                .arity("1")
+                .paramLabel(flag.valueLabel())
+                .description(flag.description());
+    }
+
     /** Returns the parsed server flags; an unknown log level is a usage error. */
     static ServerArguments arguments(CommandLine commandLine) {
-        ParseResult parsed = commandLine.getParseResult();
+        return arguments(commandLine, EnumSet.allOf(ServerFlag.class));
+    }
+
+    private static ServerArguments arguments(CommandLine commandLine, Set<ServerFlag> flags) {
         Map<ServerFlag, String> values = new EnumMap<>(ServerFlag.class);
-        for (ServerFlag flag : ServerFlag.values()) {
-            String value = parsed.matchedOptionValue(flag.names().getFirst(), null);
+        for (ServerFlag flag : flags) {
+            String value =
+                    commandLine.getCommandSpec().findOption(flag.names().getFirst()).getValue();
             if (value != null) {
                 values.put(flag, value);
             }

@@ -34,10 +34,7 @@ final class ClusterSettingsBuilder {
     Settings.@Nullable Cluster build() {
         int nodes = values.get(ConfigOptions.NODE_COUNT);
         int index = values.get(ConfigOptions.NODE_INDEX);
-        if (index >= nodes) {
-            values.problem(
-                    ConfigOptions.NODE_INDEX, "must be less than node.count, which is " + nodes);
-        }
+        checkIndex(values);
         int replicationFactor = replicationFactor(nodes);
         if (nodes == 1) {
             return null;
@@ -58,6 +55,14 @@ final class ClusterSettingsBuilder {
                         .orElse(null),
                 values.get(ConfigOptions.CLUSTER_APPEND_TIMEOUT_MS),
                 rebalancingRate(values));
+    }
+
+    static void checkIndex(OptionValues values) {
+        int nodes = values.get(ConfigOptions.NODE_COUNT);
+        if (values.get(ConfigOptions.NODE_INDEX) >= nodes) {
+            values.problem(
+                    ConfigOptions.NODE_INDEX, "must be less than node.count, which is " + nodes);
+        }
     }
 
     static long rebalancingRate(OptionValues values) {

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import org.yaml.snakeyaml.error.Mark;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 
@@ -35,6 +36,15 @@ record ConfigFile(Map<String, RawSettingValue> values, List<Map<String, RawSetti
                 .map(extension -> directory.resolve("sierra." + extension))
                 .filter(Files::isRegularFile)
                 .toList();
+    }
+
+    /** Returns true unless all entries of {@link #nodes} have the same value for a key, or none. */
+    boolean differsByNode(String key) {
+        return nodes.stream()
+                        .map(node -> Optional.ofNullable(node.get(key)).map(RawSettingValue::text))
+                        .distinct()
+                        .count()
+                > 1;
     }
 
     /** Reads a file in the format of its extension, or throws IllegalArgumentException. */

@@ -1,5 +1,6 @@
 package io.sierra.server.config;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.config.internal.ServerConfig;
 import io.sierra.server.text.DidYouMean;
 import java.nio.file.Files;
@@ -25,6 +26,18 @@ public final class SettingsLoader {
     /** Launcher variables that share the {@code SIERRA_} prefix but are not settings. */
     private static final List<String> OTHER_VARIABLES =
             List.of("SIERRA_JAVA_OPTS", "SIERRA_HEAP", Host.INSTALLATION);
+
+    /** The keys that connect a server to clients and nodes, which offline tools do not use. */
+    private static final List<String> ONLINE_PREFIXES =
+            List.of("cluster.", "network.", "node.", "replication.", "tls.");
+
+    /** The settings that offline tools use. */
+    private static final List<ConfigOption<?>> OFFLINE_OPTIONS =
+            List.of(
+                    ConfigOptions.DIR,
+                    ConfigOptions.ARCHIVE_DIRECTORY,
+                    ConfigOptions.ARCHIVE_GRACE_SECONDS,
+                    ConfigOptions.SEGMENT_CODEC);
 
     private final Host host;
     private final List<String> problems = new ArrayList<>();
@@ -60,15 +73,60 @@ public final class SettingsLoader {
         SettingsLoader loader = new SettingsLoader(host);
         loader.gather(loader.readFile(configFile, flags), flags);
         loader.reportUnknownKeys();
-        OptionValues parsed = new OptionValues(loader.values, loader.problems);
-        Settings settings = new SettingsBuilder(parsed, host, loader.warnings).build();
-        if (settings == null) {
-            throw new SettingsException(loader.problems);
+        return loader.build();
+    }
+
+    /**
+     * Like {@link #loadConfig}, for a tool that works on a node's files. The network and cluster
+     * settings may be incomplete, and have their defaults in the result.
+     */
+    @Internal
+    public static ServerConfig loadOfflineConfig(
+            Host host, @Nullable Path configFile, Map<String, String> flags)
+            throws SettingsException {
+        SettingsLoader loader = new SettingsLoader(host);
+        ConfigFile file = loader.readFile(configFile, flags);
+        loader.gather(file, flags);
+        loader.reportUnknownKeys();
+        loader.checkNodeSelection(file, flags, loader.removeOnlineValues());
+        return loader.build();
+    }
+
+    private OptionValues removeOnlineValues() {
+        Map<String, RawSettingValue> online = new HashMap<>(values);
+        online.keySet().removeIf(key -> ONLINE_PREFIXES.stream().noneMatch(key::startsWith));
+        values.keySet().removeAll(online.keySet());
+        return new OptionValues(online, problems);
+    }
+
+    /** Requires a node index only if the choice of the {@code [[nodes]]} entry matters. */
+    private void checkNodeSelection(
+            ConfigFile file, Map<String, String> flags, OptionValues online) {
+        if (online.isSet(ConfigOptions.NODE_INDEX)) {
+            if (online.isSet(ConfigOptions.NODE_COUNT)) {
+                ClusterSettingsBuilder.checkIndex(online);
+            }
+            return;
         }
-        loader.warnOfUnusedKeys(settings);
+        for (ConfigOption<?> option : OFFLINE_OPTIONS) {
+            if (!flags.containsKey(option.key()) && file.differsByNode(option.key())) {
+                problems.add(
+                        "%s differs between the [[nodes]] entries: add --node-index with the index of this node, 0 to %d"
+                                .formatted(option.key(), file.nodes().size() - 1));
+            }
+        }
+    }
+
+    private ServerConfig build() throws SettingsException {
+        OptionValues parsed = new OptionValues(values, problems);
+        Settings settings = new SettingsBuilder(parsed, host, warnings).build();
+        if (settings == null) {
+            throw new SettingsException(problems);
+        }
+        warnOfUnusedKeys(settings);
         return new ServerConfig(
                 settings,
-                loader.warnings,
+                warnings,
                 Duration.ofSeconds(parsed.get(ConfigOptions.ARCHIVE_GRACE_SECONDS)),
                 parsed.get(ConfigOptions.DEADLINES_ENABLED),
                 parsed.get(ConfigOptions.CACHE_READ_BYTES),

@@ -4,8 +4,8 @@ import io.sierra.storage.io.Device;
 import java.io.IOException;
 
 /**
- * Decides whether history may be written in bulk, by a replica's copy, a restore or a compaction: a
- * bulk writer waits for the compressor and the archiver, instead of filling the disk.
+ * Decides whether history may be written in bulk, by a replica's copy, a restore, a repair or a
+ * compaction: a bulk writer waits for the compressor and the archiver, instead of filling the disk.
  *
  * <pre>
  * free space below      consequence

@@ -1,7 +1,11 @@
 package io.sierra.storage.repair;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.MetaFile;
+import io.sierra.storage.backup.BackupListener;
 import io.sierra.storage.backup.SegmentCopier;
+import io.sierra.storage.backup.internal.restore.RestoreSettings;
+import io.sierra.storage.backup.internal.restore.SegmentPipeline;
 import io.sierra.storage.bucket.ArchiveNotes;
 import io.sierra.storage.bucket.DamageNotes;
 import io.sierra.storage.bucket.EraseNotes;
@@ -24,6 +28,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -47,7 +52,8 @@ import java.util.stream.IntStream;
  *       index, but would trust one that lacks events. Indexes of segments with accepted losses stay
  *       until those segments are written, as they may be the only record of the lost versions.
  *   <li>Write each segment as a new file, sync it and rename it into place, oldest first, after
- *       doing the same for {@link RepairPlan#beforehand}.
+ *       doing the same for {@link RepairPlan#beforehand}. {@link RepairSpace} frees the space for
+ *       each write.
  *   <li>Clear the offline marks of all partitions that are now intact.
  *   <li>Rebuild the indexes.
  * </ol>
@@ -100,17 +106,40 @@ public final class RepairRun {
     public static String carryOut(
             StoreFiles store, RepairPlan plan, Instant now, LongConsumer doneBytes)
             throws IOException {
+        BackupListener listener =
+                new BackupListener() {
+                    @Override
+                    public void read(long lengthBytes) {
+                        doneBytes.accept(lengthBytes);
+                    }
+                };
+        return carryOut(store, plan, now, RestoreSettings.DEFAULT, listener);
+    }
+
+    /** Repairs a store, and compresses and archives its segments while disk space is short. */
+    @Internal
+    public static String carryOut(
+            StoreFiles store,
+            RepairPlan plan,
+            Instant now,
+            RestoreSettings settings,
+            BackupListener listener)
+            throws IOException {
         Instant time = now;
         while (store.device().exists(SAVE_DIRECTORY_NAME.format(time))) {
             time = time.plusMillis(1);
         }
-        RepairRun run = new RepairRun(store, plan, SAVE_DIRECTORY_NAME.format(time), doneBytes);
-        run.carryOut();
+        RepairRun run =
+                new RepairRun(store, plan, SAVE_DIRECTORY_NAME.format(time), listener::read);
+        try (RepairSpace space = new RepairSpace(store, plan, settings, listener)) {
+            run.carryOut(space);
+        }
         return run.saveDir;
     }
 
-    private void carryOut() throws IOException {
-        requireDiskSpace();
+    private void carryOut(RepairSpace space) throws IOException {
+        deleteUnfinishedCopies();
+        requireDiskSpace(space);
         device.createDirectories(saveDir);
         RepairReport report = new RepairReport(store, plan);
         AtomicFile.write(
@@ -140,17 +169,40 @@ public final class RepairRun {
         Map<Integer, NavigableSet<Integer>> indexes = segmentsOfBadIndexes();
         deleteIndexes(indexes, /* ofAcceptedLosses= */ false);
         for (SegmentRepair segment : plan.beforehand()) {
-            replace(segment);
+            replace(segment, space);
         }
-        for (SegmentRepair segment : plan.segments()) {
-            replace(segment);
+        for (SegmentRepair segment : oldestFirst()) {
+            replace(segment, space);
+            space.onRepaired(segment.id());
         }
         deleteIndexes(indexes, /* ofAcceptedLosses= */ true);
         deletePartialIndexes();
         for (int bucketId = 0; bucketId < store.meta().bucketCount(); bucketId++) {
             clearOfflineMarks(bucketId);
         }
-        rebuildIndexes(indexes);
+        rebuildIndexes(indexes, space);
+        space.finish();
+    }
+
+    private List<SegmentRepair> oldestFirst() {
+        return plan.segments().stream()
+                .sorted(Comparator.comparing(SegmentRepair::id, SegmentPipeline.OLDEST_FIRST))
+                .toList();
+    }
+
+    /** Frees the space of the files that interrupted repairs were writing. */
+    private void deleteUnfinishedCopies() throws IOException {
+        for (String name : device.list("")) {
+            if (name.matches("repair-[-0-9T.]+Z")) {
+                for (SegmentRepair segment : plan.segments()) {
+                    device.delete(unfinishedCopy(name, segment));
+                }
+            }
+        }
+    }
+
+    private static String unfinishedCopy(String saveDirectory, SegmentRepair segment) {
+        return saveDirectory + "/" + segment.id().dataFile() + ".repaired";
     }
 
     private Set<Integer> repairedBuckets() {
@@ -166,29 +218,50 @@ public final class RepairRun {
         }
     }
 
-    /** Returns twice the size of the replaced segments: one repaired and one saved copy each. */
+    /** Returns the size of the repaired segments, and of the saved copies of their old files. */
     private long copiedBytes() throws IOException {
         long bytes = 0;
         for (SegmentRepair segment : plan.segments()) { // includes plan.beforehand()
-            try (DeviceFile file = open(segment)) {
-                bytes += 2 * file.size();
-            }
+            bytes += repairedBytes(segment) + savedBytes(segment);
         }
         return bytes;
+    }
+
+    private long repairedBytes(SegmentRepair segment) throws IOException {
+        try (DeviceFile file = open(segment)) {
+            return file.size();
+        }
+    }
+
+    private long savedBytes(SegmentRepair segment) throws IOException {
+        String path = segment.id().dataFile();
+        if (!device.exists(path)) {
+            return 0;
+        }
+        try (DeviceFile file = device.openForReading(path)) {
+            return contentsToSave(file).size();
+        }
+    }
+
+    /** Decoding would drop the bytes of corrupt records. */
+    private static DeviceFile contentsToSave(DeviceFile file) {
+        return file.compression() == null ? file : file.stored();
     }
 
     private long dataBytes(SegmentId segment) throws IOException {
         return device.exists(segment.dataFile()) ? store.lengthOf(segment.dataFile()) : 0;
     }
 
-    private void requireDiskSpace() throws IOException {
-        long needed = copiedBytes();
-        long usable = device.usableBytes();
-        if (needed > usable) {
-            throw new IOException(
-                    "not enough disk space in %s: the repair needs %,d bytes, half of them to save the replaced files, but only %,d are free"
-                            .formatted(device.describe(""), needed, usable));
+    /** The saved files stay on the local disk, which must also hold one repaired segment. */
+    private void requireDiskSpace(RepairSpace space) throws IOException {
+        space.requireFit(copiedBytes());
+        long savedBytes = 0;
+        long largestBytes = 0;
+        for (SegmentRepair segment : plan.segments()) {
+            savedBytes += savedBytes(segment);
+            largestBytes = Math.max(largestBytes, repairedBytes(segment));
         }
+        space.await(savedBytes + largestBytes);
     }
 
     private PatchedFile open(SegmentRepair segment) throws IOException {
@@ -224,8 +297,7 @@ public final class RepairRun {
         }
         device.createDirectories(saveDir + "/" + directory);
         try (DeviceFile file = device.openForReading(path)) {
-            // Decoding would drop the bytes of corrupt records.
-            DeviceFile source = file.compression() == null ? file : file.stored();
+            DeviceFile source = contentsToSave(file);
             copier.copy(source, source.size(), device, saveDir + "/" + path);
         }
         device.syncDirectory(saveDir + "/" + directory);
@@ -353,11 +425,12 @@ public final class RepairRun {
         return new Reindex(device, store.meta().storeId(), bucketId, store.partitionIds(bucketId));
     }
 
-    private void replace(SegmentRepair segment) throws IOException {
+    private void replace(SegmentRepair segment, RepairSpace space) throws IOException {
+        space.await(repairedBytes(segment));
         Catalogue.delete(device, segment.id().bucketId()); // it may lack restored events
         EraseNotes.forget(device, segment.id().bucketId()); // a copy may have erased data
         String directory = segment.id().directory();
-        String repaired = saveDir + "/" + segment.id().dataFile() + ".repaired";
+        String repaired = unfinishedCopy(saveDir, segment);
         device.createDirectories(saveDir + "/" + directory);
         device.createDirectories(directory);
         try (PatchedFile source = open(segment)) {
@@ -394,10 +467,12 @@ public final class RepairRun {
         return byBucket.getOrDefault(bucketId, Collections.emptyNavigableSet());
     }
 
-    private void rebuildIndexes(Map<Integer, NavigableSet<Integer>> segments) throws IOException {
+    private void rebuildIndexes(Map<Integer, NavigableSet<Integer>> segments, RepairSpace space)
+            throws IOException {
         for (Map.Entry<Integer, NavigableSet<Integer>> bucket : segments.entrySet()) {
             try (Reindex reindex = newReindex(bucket.getKey())) {
                 for (int number : bucket.getValue()) {
+                    space.await(0);
                     reindex.rebuild(number);
                     doneBytes.accept(dataBytes(store.segment(bucket.getKey(), number)));
                 }

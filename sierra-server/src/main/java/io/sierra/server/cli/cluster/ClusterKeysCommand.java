@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -46,7 +47,8 @@ final class ClusterKeysCommand extends ToolCommand {
             throw new CommandFailedException("directory " + directory + " does not exist");
         }
         ClusterKeys.create(target);
-        LocalDataOwner.useForNewFiles(Host.current(), /* configFile= */ null);
+        LocalDataOwner.useForNewFiles(
+                Host.current(), /* configFile= */ null, /* flags= */ Map.of());
         FileOwnership.assign(target);
         out().printf(
                         "created %s: copy this file to all nodes and set cluster.keys to its"

@@ -4,6 +4,7 @@ import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.tool.Progress;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
+import io.sierra.server.config.internal.ServerConfig;
 import io.sierra.server.text.internal.ControlCharacters;
 import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.internal.IdFile;
@@ -38,7 +39,10 @@ import picocli.CommandLine.Option;
                     + " rebuilds corrupt indexes and brings repaired partitions back online.",
             "Without --yes, the command is a dry run: it prints what it would do and which data"
                 + " would be lost. Replaced data is kept in a directory named repair-TIME next to"
-                + " the data. You can interrupt the command and run it again."
+                + " the data. You can interrupt the command and run it again.",
+            "The command reads the settings of the server. While disk space is short, it compresses"
+                    + " segments (segment.codec), and moves the oldest segments to cold storage"
+                    + " (archive.directory)."
         },
         exitCodeList = {
             "0:No corruption remains.",
@@ -75,7 +79,8 @@ final class RepairCommand extends StoreCommand {
 
     @Override
     public Integer call() throws IOException, SettingsException {
-        Path directory = dataDirectory();
+        ServerConfig config = serverConfig();
+        Path directory = config.settings().directory();
         try (TargetLocation location =
                         target == null
                                 ? null
@@ -127,15 +132,32 @@ final class RepairCommand extends StoreCommand {
                     IdFile.LOSS.create(device);
                 }
             }
-            ReadProgress progress = newProgress(RepairRun.plannedBytes(store, plan));
-            String savedFilesDirectory = RepairRun.carryOut(store, plan, Instant.now(), progress);
-            progress.end();
+            String savedFilesDirectory = apply(store, plan, config);
             out().println(
                             "the replaced files were saved in "
                                     + store.describe(savedFilesDirectory));
             out().flush();
         }
         return verify(directory);
+    }
+
+    /** Returns the directory with the replaced files. */
+    private String apply(StoreFiles store, RepairPlan plan, ServerConfig config)
+            throws IOException {
+        try (BackupProgress progress =
+                new BackupProgress(err(), progress(Progress.Unit.BYTES), ReadThrottle.UNLIMITED)) {
+            progress.planned(RepairRun.plannedBytes(store, plan));
+            // A drill is recognized by the mark in its data directory.
+            String saved =
+                    RepairRun.carryOut(
+                            store,
+                            plan,
+                            Instant.now(),
+                            settingsOf(config, /* isDrill= */ false),
+                            progress);
+            var _ = progress.end();
+            return saved;
+        }
     }
 
     /** Returns true if a target may have events that a repair cannot use. */
@@ -154,12 +176,13 @@ repair cannot use the backups in %s, because they were made with --address, or o
 1. Do not delete %s, and do not accept its loss.
 2. Stop all writers, start the server, and run your backup with --address once more, which stores the new events of all readable partitions.
 3. Restore into a new directory:
-  sierradb restore %1$s --dir %s
+  sierradb restore %1$s%s --dir %s
 4. If a partition ends early, its newer events exist only in the old directory, where 'sierradb dump' prints them.\
 """
                 .formatted(
                         ShellWord.of(Objects.requireNonNull(target)),
                         directory,
+                        settingsOptions(),
                         ShellWord.of(directory + "-restored"));
     }
 

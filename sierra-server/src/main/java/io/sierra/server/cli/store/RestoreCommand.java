@@ -17,7 +17,6 @@ import io.sierra.storage.backup.internal.restore.FallbackRestore;
 import io.sierra.storage.backup.internal.restore.RestoreSettings;
 import io.sierra.storage.backup.internal.targets.BackupId;
 import io.sierra.storage.backup.internal.targets.TargetLocation;
-import io.sierra.storage.bucket.internal.ArchiveTiming;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -153,19 +152,10 @@ final class RestoreCommand extends StoreCommand {
                 BackupTarget backups = location.open()) {
             return restore(
                     backups,
-                    request(backups, time, settingsOf(config)),
+                    request(backups, time, settingsOf(config, isDrill)),
                     config.settings().directory(),
                     time.isPresent() || location.isContinuous());
         }
-    }
-
-    private RestoreSettings settingsOf(ServerConfig config) {
-        Path cold = config.settings().archive().directory();
-        return new RestoreSettings(
-                config.codec(),
-                cold == null ? null : cold.toString(),
-                new ArchiveTiming(config.archiveGrace(), System::nanoTime),
-                isDrill);
     }
 
     private FallbackRestore.Request request(
@@ -273,7 +263,7 @@ final class RestoreCommand extends StoreCommand {
                         + (toTime == null ? "" : " --to-time " + toTime),
                 (skipLaterDeletions ? " --as-it-was" : undoTrims ? " --undo-trims" : "")
                         + (isDrill ? " --drill" : "")
-                        + configFile().map(file -> " --config " + ShellWord.of(file)).orElse(""),
+                        + settingsOptions(),
                 salvages,
                 /* needsAllTombstones= */ isByTime && !skipLaterDeletions);
     }

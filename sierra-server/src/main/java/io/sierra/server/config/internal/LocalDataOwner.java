@@ -13,9 +13,10 @@ public final class LocalDataOwner {
     private LocalDataOwner() {}
 
     /** Selects the data directory of this machine's server, if the settings are valid. */
-    public static void useForNewFiles(Host host, @Nullable Path configFile) {
+    public static void useForNewFiles(
+            Host host, @Nullable Path configFile, Map<String, String> flags) {
         try {
-            ServerConfig config = SettingsLoader.loadConfig(host, configFile, Map.of());
+            ServerConfig config = SettingsLoader.loadOfflineConfig(host, configFile, flags);
             FileOwnership.useDataDirectory(config.settings().directory());
         } catch (SettingsException _) {
             // New files then get the owner of their parent directory.

@@ -108,17 +108,9 @@ final class StatsCommandTest extends FilledStoreTestBase {
                                 "-d",
                                 filled.directory()))
                 .isEqualTo(expected);
-        assertThat(
-                        CommandLineResult.of(
-                                        home,
-                                        "-d",
-                                        filled.directory(),
-                                        "--node-count",
-                                        "3",
-                                        "stats")
-                                .err())
+        assertThat(CommandLineResult.of(home, "--node-count", "3", "help").err())
                 .isEqualTo(
-                        "sierradb: ignoring --node-count before stats: this flag applies only to"
+                        "sierradb: ignoring --node-count before help: this flag applies only to"
                                 + " the server\n");
     }
 

@@ -129,6 +129,13 @@ public final class OfflineLogReader {
         }
     }
 
+    /** Returns the tombstones of a segment, except for those in replaced entries. */
+    public static List<Erasure> tombstonesIn(StoreFiles store, SegmentFile segment)
+            throws IOException {
+        return List.copyOf(
+                new OfflineLogReader(ScanProgress.NONE).examine(store, segment).tombstones());
+    }
+
     public boolean hasTombstones() {
         return !hidden.isEmpty();
     }

@@ -10,6 +10,7 @@ import io.sierra.storage.bucket.BucketArchive;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.OfflineBucket;
 import io.sierra.storage.bucket.internal.ColdStorageRoot;
+import io.sierra.storage.internal.BulkWriteRule;
 import io.sierra.storage.internal.CloneId;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -23,13 +24,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Moves restored segments to cold storage, oldest first. After repeated failures, the restore
- * continues as far as the local disk allows. Not thread-safe.
+ * Moves restored segments to cold storage, oldest first. After repeated failures, the restore or
+ * repair continues as far as the local disk allows. Not thread-safe.
  */
 public final class ColdStorageMover {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -43,7 +45,7 @@ public final class ColdStorageMover {
     private final UUID storeId;
     private final CloneId cloneId;
     private final RestoreSettings settings;
-    private final EarlyErasures erasures;
+    private final Eraser erasures;
     private final NavigableMap<SegmentId, BucketArchive> candidates =
             new TreeMap<>(SegmentPipeline.OLDEST_FIRST);
     private final Map<SegmentId, Move> inGracePeriod = new HashMap<>();
@@ -61,6 +63,14 @@ public final class ColdStorageMover {
     /** Why no segment can move; empty if segments can move. */
     private String obstacle = "";
 
+    /** Keeps erased contents out of cold storage. */
+    public interface Eraser {
+        /**
+         * Erases from a segment that is about to move. Returns false if more erasures may follow.
+         */
+        boolean applyTo(SegmentId segment) throws IOException;
+    }
+
     private record Move(BucketArchive archive, long lengthBytes) {}
 
     public ColdStorageMover(
@@ -68,7 +78,7 @@ public final class ColdStorageMover {
             UUID storeId,
             CloneId cloneId,
             RestoreSettings settings,
-            EarlyErasures erasures,
+            Eraser erasures,
             BackupListener listener) {
         this.listener = listener;
         this.device = device;
@@ -79,7 +89,7 @@ public final class ColdStorageMover {
     }
 
     /** Returns why no segment can move, with the remedy, or an empty string. */
-    String obstacle() {
+    public String obstacle() {
         if (!hasCheckedDirectory) {
             hasCheckedDirectory = true;
             obstacle = findObstacle();
@@ -111,7 +121,7 @@ public final class ColdStorageMover {
     }
 
     /** Returns the space that cold storage offers to this restore. */
-    long usableBytes() {
+    public long usableBytes() {
         try {
             return obstacle().isEmpty() ? open().usableBytes() : 0;
         } catch (IOException _) {
@@ -119,7 +129,30 @@ public final class ColdStorageMover {
         }
     }
 
-    void configure(BucketArchive archive) {
+    /** Returns why cold storage cannot take this much data. */
+    public Optional<String> problemWith(long lengthBytes) {
+        if (!obstacle().isEmpty()) {
+            return Optional.of(obstacle());
+        }
+        return usableBytes() < lengthBytes
+                ? Optional.of("archive.directory has only %,d bytes free".formatted(usableBytes()))
+                : Optional.empty();
+    }
+
+    /** Warns if the moves have left too little local space for the server. */
+    public void warnIfShort(BulkWriteRule rule) throws IOException {
+        long localBytes = device.usableBytes();
+        if (settings.mayArchive() && rule.isShort(localBytes) && !obstacle().isEmpty()) {
+            listener.warning(obstacle());
+        }
+        if (localBytes < rule.floorBytes()) {
+            listener.warning(
+                    "only %,d bytes are free in %s, so the server may reject appends: enlarge the volume"
+                            .formatted(localBytes, device.describe("")));
+        }
+    }
+
+    public void configure(BucketArchive archive) {
         archive.configure(settings.mayArchive() ? this::open : null, settings.timing());
     }
 
@@ -139,8 +172,8 @@ public final class ColdStorageMover {
         return new Archiver(store, view, options, InstantSource.system(), settings.timing());
     }
 
-    /** Allows an indexed segment to move. */
-    void offer(SegmentId segment, BucketArchive archive) {
+    /** Allows an intact, sealed segment to move. */
+    public void offer(SegmentId segment, BucketArchive archive) {
         if (!archive.has(segment.segmentNumber()) && !inGracePeriod.containsKey(segment)) {
             candidates.put(segment, archive);
         }
@@ -159,12 +192,12 @@ public final class ColdStorageMover {
     }
 
     /** Returns the local space that the end of the grace periods will free. */
-    long pendingBytes() {
+    public long pendingBytes() {
         return inGracePeriod.values().stream().mapToLong(Move::lengthBytes).sum();
     }
 
     /** Starts to move the oldest segment. Returns false if no segment can move. */
-    boolean moveNext() throws IOException {
+    public boolean moveNext() throws IOException {
         if (candidates.isEmpty() || !obstacle().isEmpty()) {
             return false;
         }
@@ -236,7 +269,7 @@ public final class ColdStorageMover {
     }
 
     /** Verifies and links the copies whose grace period has passed. */
-    void settle() throws IOException {
+    public void settle() throws IOException {
         for (BucketArchive archive :
                 inGracePeriod.values().stream().map(Move::archive).distinct().toList()) {
             archive.settle(() -> false);
@@ -261,7 +294,7 @@ public final class ColdStorageMover {
     }
 
     /** Waits until at least one grace period has ended, if any is running. */
-    void awaitOne() throws IOException {
+    public void awaitOne() throws IOException {
         int before = inGracePeriod.size();
         settle();
         while (before > 0 && inGracePeriod.size() == before) {

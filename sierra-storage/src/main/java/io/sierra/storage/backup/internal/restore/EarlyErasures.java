@@ -24,7 +24,7 @@ import java.util.Optional;
  * <p>The erasures of another chain of deltas can be matched only with the complete store, so this
  * class only detects the segments that such erasures may concern.
  */
-public final class EarlyErasures implements Closeable {
+public final class EarlyErasures implements ColdStorageMover.Eraser, Closeable {
     private final BackupTarget source;
     private final BackupManifest backup;
     private final Device device;
@@ -88,7 +88,8 @@ public final class EarlyErasures implements Closeable {
     }
 
     /** Erases from an intact, sealed segment. Returns false if further erasures may follow. */
-    boolean applyTo(SegmentId segment) throws IOException {
+    @Override
+    public boolean applyTo(SegmentId segment) throws IOException {
         if (deletions == LaterDeletions.NONE) {
             return true;
         }

@@ -3,6 +3,7 @@ package io.sierra.storage.backup.internal.restore;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.io.InodeShortage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,7 +68,7 @@ public final class RestoreSpace {
 
     /** Adds the sizes and the remedies to a failure that a full disk has caused. */
     public IOException explain(IOException failure) {
-        return BackupTarget.meansFull(failure.getMessage())
+        return BackupTarget.meansFull(failure.getMessage()) && !InodeShortage.isCauseOf(failure)
                 ? new IOException(failure.getMessage() + "\n" + shortage(), failure)
                 : failure;
     }
@@ -86,11 +87,7 @@ public final class RestoreSpace {
                     "set segment.codec = \"zstd\" (SIERRA_SEGMENT_CODEC=zstd) to compress the"
                             + " segments");
         }
-        if (!cold.obstacle().isEmpty()) {
-            lines.add(cold.obstacle());
-        } else if (cold.usableBytes() < dataBytes) {
-            lines.add("archive.directory has only %,d bytes free".formatted(cold.usableBytes()));
-        }
+        cold.problemWith(dataBytes).ifPresent(lines::add);
         return String.join("\n  ", lines);
     }
 }

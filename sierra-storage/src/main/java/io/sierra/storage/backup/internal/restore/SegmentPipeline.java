@@ -49,7 +49,7 @@ import java.util.stream.Collectors;
  * then repeat the last two steps. No worker runs between the calls to this class. Not thread-safe.
  */
 public final class SegmentPipeline implements AutoCloseable {
-    static final Comparator<SegmentId> OLDEST_FIRST =
+    public static final Comparator<SegmentId> OLDEST_FIRST =
             Comparator.comparingInt(SegmentId::segmentNumber).thenComparingInt(SegmentId::bucketId);
 
     private static final Pattern DATA_FILE =
@@ -385,15 +385,7 @@ public final class SegmentPipeline implements AutoCloseable {
         if (!compressionProblem.isEmpty()) {
             listener.warning(compressionProblem + "; the server will try again");
         }
-        long usableBytes = device.usableBytes();
-        if (settings.mayArchive() && rule.isShort(usableBytes) && !cold.obstacle().isEmpty()) {
-            listener.warning(cold.obstacle());
-        }
-        if (usableBytes < rule.floorBytes()) {
-            listener.warning(
-                    "only %,d bytes are free in %s, so the server may reject appends: enlarge the volume"
-                            .formatted(usableBytes, device.describe("")));
-        }
+        cold.warnIfShort(rule);
     }
 
     /** Returns true if the restored store may have pending deadlines. */
