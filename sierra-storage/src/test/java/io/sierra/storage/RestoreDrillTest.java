@@ -35,6 +35,18 @@ final class RestoreDrillTest {
     }
 
     @Test
+    void promotionByAnotherMember_needsNoRestart() throws IOException {
+        try (ArchiveFixture cold = new ArchiveFixture(Duration.ZERO)) {
+            RestoreDrillGuard.mark(cold.disk);
+            assertThat(cold.runArchiver().archivedSegments()).isZero();
+
+            RestoreDrillGuard.unmark(cold.disk);
+
+            assertThat(cold.runArchiver().archivedSegments()).isEqualTo(2);
+        }
+    }
+
+    @Test
     void unmarkedCopy_isDetectedWhileTheOriginalRuns(@TempDir Path home) throws IOException {
         UUID id = new UUID(1, 2);
         try (Device original = FileDevice.open(home.resolve("original"));

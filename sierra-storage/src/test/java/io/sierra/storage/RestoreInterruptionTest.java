@@ -70,9 +70,11 @@ final class RestoreInterruptionTest {
     }
 
     private void assertComplete(String failure) throws IOException {
-        assertThat(disk.list(""))
-                .as(failure)
-                .containsExactly("buckets", "history-id", MetaFile.PATH);
+        List<String> expected =
+                linkedFiles(disk).isEmpty()
+                        ? List.of("buckets", "history-id", MetaFile.PATH)
+                        : List.of("buckets", "first-start", "history-id", MetaFile.PATH);
+        assertThat(disk.list("")).as(failure).isEqualTo(expected);
         assertThat(coldFiles(cold)).as(failure).isEqualTo(linkedFiles(disk));
         assertThat(stateOf(disk)).as(failure).isEqualTo(backup.expected);
     }

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.storage.RestoreFixture.Layout;
+import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.backup.Restore;
 import io.sierra.storage.backup.internal.LaterDeletions;
@@ -24,6 +25,7 @@ import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -117,6 +119,28 @@ final class RestoreSpaceTest {
         backup.restore(disk, RestoreSettings.DEFAULT, NEWEST, LaterDeletions.ALL);
 
         assertThat(stateOf(disk.copy())).isEqualTo(trimmed);
+    }
+
+    @Test
+    void movedDirectory_ownsItsColdFilesOnlyBeforeTheFirstStart() throws IOException {
+        disk.setUsableBytes(SHORT_BYTES);
+        new RestoreFixture(Layout.BASE, 3, staging).restore(disk, ARCHIVING);
+        MemoryDevice moved = disk.copyOfFiles();
+        MemoryDevice snapshot = moved.copyOfFiles();
+
+        assertThat(archiveProblemOf(moved)).isEmpty();
+        assertThat(archiveProblemOf(snapshot)).contains("belong to another data directory");
+    }
+
+    private String archiveProblemOf(MemoryDevice directory) throws IOException {
+        directory.mount(COLD, cold);
+        try (EventStore store = EventStore.open(directory, DeletionFixture.OPTIONS);
+                Archiver archiver =
+                        new Archiver(
+                                store, directory, ArchiveOptions.OFF, InstantSource.system())) {
+            archiver.moveWhatIsDue();
+            return archiver.status().problem();
+        }
     }
 
     @Test

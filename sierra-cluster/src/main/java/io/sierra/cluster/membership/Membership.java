@@ -35,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * cluster, and a node with another cluster's data is ignored.
  */
 public final class Membership {
+    /** Among the known features of a node that adopts the marks of its cluster's restore. */
+    @Internal public static final String ADOPTS_RESTORE_MARKS = "restore-marks";
+
     private final int nodeIndex;
     private final Layout layout;
     private final boolean isEmpty;
@@ -44,6 +47,7 @@ public final class Membership {
     private Wanted wanted;
     private Topology topology = Topology.NONE;
     private LostDisks lostDisks = LostDisks.NONE;
+    private boolean isDrill;
 
     /** The {@link Features} to announce; an empty node outside any cluster has none enabled. */
     private Hello.Knowledge knowledge = new Hello.Knowledge(Features.KNOWN, Set.of());
@@ -229,6 +233,16 @@ public final class Membership {
         updateCompatibility();
     }
 
+    /**
+     * Sets whether the cluster is a restore drill, which gives data only to nodes that adopt its
+     * mark.
+     */
+    @Internal
+    public void setDrill(boolean isRunning) {
+        isDrill = isRunning;
+        updateCompatibility();
+    }
+
     /** Returns the features that this node announces. */
     public Hello.Knowledge knowledge() {
         return knowledge;
@@ -301,6 +315,10 @@ public final class Membership {
         if (unknownFeatures != null) {
             return unknownFeatures;
         }
+        if (escapesDrill(hello)) {
+            return "this cluster is a restore drill, and version %s would write its copy to cold storage: upgrade that node"
+                    .formatted(hello.version());
+        }
         Protocol protocol = protocol();
         if (!hello.protocol().fits(protocol)) {
             return ("no common cluster protocol: the other node runs version %s with %s, but this"
@@ -357,7 +375,14 @@ public final class Membership {
     }
 
     private boolean isCompatible(Hello hello) {
-        return isUnderstood(hello) && hello.layout().equals(layout);
+        return isUnderstood(hello) && hello.layout().equals(layout) && !escapesDrill(hello);
+    }
+
+    /** A node with data is accepted, because a downgraded member keeps its mark. */
+    private boolean escapesDrill(Hello hello) {
+        return isDrill
+                && hello.isEmpty()
+                && !hello.knowledge().known().contains(ADOPTS_RESTORE_MARKS);
     }
 
     private boolean isUnderstood(Hello hello) {

@@ -209,6 +209,20 @@ final class MembershipTest {
     }
 
     @Test
+    void drill_rejectsAnEmptyNodeOfAnOlderRelease_untilThePromotion() {
+        Membership membership = node(THREE, OF_THREE);
+        membership.setDrill(true);
+
+        assertThat(membership.onHello(1, 1, of(CLUSTER, true, LAYOUT)))
+                .contains("restore drill", "upgrade that node");
+        assertThat(membership.isMember(1)).isFalse();
+        assertThat(membership.onHello(2, 1, of(CLUSTER, false, LAYOUT))).isNull();
+
+        membership.setDrill(false);
+        assertThat(membership.isMember(1)).isTrue();
+    }
+
+    @Test
     void onHello_withDifferentLayout_namesTheDifferingSettings() {
         Membership membership = node(THREE, OF_THREE);
         assertThat(membership.onHello(1, 1, of(null, true, new Hello.Layout(32, 2 << 20))))

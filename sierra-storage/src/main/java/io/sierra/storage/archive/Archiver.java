@@ -10,6 +10,7 @@ import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.internal.ArchiveTiming;
 import io.sierra.storage.bucket.internal.ColdStorageRoot;
 import io.sierra.storage.bucket.internal.StallDetector;
+import io.sierra.storage.bucket.internal.UnstartedOwnerMark;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.internal.PeriodicTask;
 import io.sierra.storage.io.Device;
@@ -241,6 +242,7 @@ public final class Archiver implements AutoCloseable {
             bucket.archive().configure(isEnabled ? this::openArchive : null, timing);
         }
         updateCounts(buckets);
+        bindOwner(buckets);
         if (isEnabled) {
             watch(() -> requireArchive(buckets));
         }
@@ -256,6 +258,21 @@ public final class Archiver implements AutoCloseable {
         List<Candidate> due = isEnabled ? findDue(buckets) : List.of();
         status = status.withDue(due.size());
         moveSome(due);
+    }
+
+    /** Runs before the moves, which may fail for a long time. Later checks report any failure. */
+    private void bindOwner(List<BucketStore> buckets) {
+        try {
+            UnstartedOwnerMark.onStart(device);
+            if (!UnstartedOwnerMark.mayClaim(device)) {
+                return;
+            }
+            for (BucketStore bucket : buckets) {
+                watch(bucket.archive()::bindOwner);
+            }
+        } catch (IOException e) {
+            LOG.debug("cannot bind the cold files to this data directory", e);
+        }
     }
 
     /** Returns the segments that are old enough, and as many more as a short disk must give up. */
@@ -496,6 +513,10 @@ public final class Archiver implements AutoCloseable {
     }
 
     private void requireNoDrill() throws IOException {
+        // Not cached, because another member can set or clear this mark.
+        if (RestoreDrillGuard.isMarkedForCluster(device)) {
+            throw new IOException(RestoreDrillGuard.objectionOfMark(device));
+        }
         if (objection == null) {
             objection =
                     status.archivedSegments() > 0

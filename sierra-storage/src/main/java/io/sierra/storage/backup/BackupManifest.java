@@ -124,7 +124,9 @@ public record BackupManifest(
         return manifest.withChecksum(manifest.computedChecksum());
     }
 
-    boolean lags() {
+    /** Returns true if a partition ends early. */
+    @Internal
+    public boolean lags() {
         return formatVersion == FORMAT_VERSION_OF_LAGGING;
     }
 

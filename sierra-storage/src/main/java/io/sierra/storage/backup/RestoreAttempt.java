@@ -6,6 +6,7 @@ import io.sierra.storage.MetaFile;
 import io.sierra.storage.age.ClockWatch;
 import io.sierra.storage.archive.internal.RestoreDrillGuard;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.backup.internal.AsItWasMark;
 import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.backup.internal.LaterDeletions;
 import io.sierra.storage.backup.internal.RestoreProblem;
@@ -24,6 +25,7 @@ import io.sierra.storage.backup.internal.restore.TombstoneSpool;
 import io.sierra.storage.backup.internal.restore.UnfinishedStoreDevice;
 import io.sierra.storage.backup.internal.targets.BackupId;
 import io.sierra.storage.backup.internal.targets.DamagedTargetException;
+import io.sierra.storage.bucket.internal.UnstartedOwnerMark;
 import io.sierra.storage.check.IncompletePartitionMarker;
 import io.sierra.storage.check.PendingRewind;
 import io.sierra.storage.erase.SegmentEraser;
@@ -262,7 +264,14 @@ public final class RestoreAttempt {
         recordEarlyEnds();
         IdFile.HISTORY.create(device);
         if (settings.isDrill()) {
-            RestoreDrillGuard.mark(device);
+            RestoreDrillGuard.mark(device, Instant.parse(manifest.finishedAt()));
+        }
+        if (deletions == LaterDeletions.NONE) {
+            AsItWasMark.create(device);
+        }
+        Optional<String> coldDirectory = segments.coldDirectory();
+        if (coldDirectory.isPresent()) {
+            UnstartedOwnerMark.create(device, device.outside(coldDirectory.get()));
         }
         return new Restore.Result(
                 manifest,
@@ -270,7 +279,7 @@ public final class RestoreAttempt {
                 problems,
                 source.isPartial(manifest),
                 segments.hasDeadlineRecords(),
-                segments.coldDirectory());
+                coldDirectory);
     }
 
     /** Returns true if any segment had erased contents. */

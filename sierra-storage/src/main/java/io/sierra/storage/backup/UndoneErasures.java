@@ -25,6 +25,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -103,6 +104,11 @@ public final class UndoneErasures {
         void visit(Event event) throws IOException;
     }
 
+    /** Visits at least those events of the store that the {@link #candidates} may cover. */
+    private interface StoreScan {
+        void run(Visitor visitor) throws IOException;
+    }
+
     private final BackupTarget target;
     private final RecoveryPoints points;
     private final Consumer<String> problems;
@@ -152,17 +158,13 @@ public final class UndoneErasures {
         if (!kept.isEmpty() || !search.fileNames().isEmpty()) {
             search.save(base.id() + "." + history + SUFFIX, kept);
         }
-        List<String> commands =
-                undone.stream()
-                        .filter(tombstone -> !tombstone.isOfDeadline())
-                        .map(UndoneErasures::commandFor)
-                        .distinct()
-                        .toList();
+        List<String> commands = commandsFor(undone);
         if (!commands.isEmpty()) {
             listener.warning(
                     "WARNING: the server lacks erasures that the target holds, so erased data is"
-                        + " readable again. Restores apply these erasures. To repeat them on the"
-                        + " server, run in redis-cli:\n"
+                        + " readable again. Restores apply these erasures, so use a new target if"
+                        + " you have undone them on purpose. To repeat them on the server, run in"
+                        + " redis-cli:\n"
                         + "  "
                             + String.join("\n  ", commands));
         }
@@ -185,6 +187,73 @@ public final class UndoneErasures {
                         "cannot check that the server has all erasures of the target, so repeat the"
                                 + " recent erasures: "
                                 + problem));
+    }
+
+    /** Returns the commands that repeat the erasures on a server. */
+    public static List<String> commandsFor(List<Tombstone> undone) {
+        return undone.stream()
+                .filter(tombstone -> !tombstone.isOfDeadline())
+                .map(UndoneErasures::commandFor)
+                .distinct()
+                .toList();
+    }
+
+    /**
+     * Returns the erasures that a takeover by a running store would save. Writes nothing.
+     *
+     * @param ends the exclusive end of each partition of the store, negative if unavailable
+     */
+    public List<Tombstone> findOnServer(EventBackup.Source server, List<Long> ends)
+            throws IOException {
+        BackupTarget.Contents contents = target.contents();
+        contents.problems().forEach(problems);
+        List<BackupManifest> earlier = contents.readable();
+        LongHashSet known = new LongHashSet();
+        for (int id = 0; id < ends.size() && !earlier.isEmpty(); id++) {
+            int partitionId = id;
+            if (ends.get(id) > 0) {
+                server.readOrders(
+                        id,
+                        0,
+                        tombstone -> {
+                            if (!Erasure.isOrderToExpire(tombstone.event())) {
+                                known.add(eventOf(partitionId, tombstone).fingerprint());
+                            }
+                        });
+            }
+        }
+        return findInChains(
+                visitor -> scanServer(server, ends, visitor),
+                earlier,
+                earlier.stream().map(BackupManifest::id).toList(),
+                known);
+    }
+
+    /** Reads each partition from the first to the last event that the candidates cover. */
+    private void scanServer(EventBackup.Source server, List<Long> ends, Visitor visitor)
+            throws IOException {
+        Map<Integer, LongSummaryStatistics> spans = new HashMap<>();
+        for (List<Tombstone> ofStream : candidates.values()) {
+            for (Tombstone tombstone : ofStream) {
+                LongSummaryStatistics span =
+                        spans.computeIfAbsent(
+                                tombstone.covered.partitionId(), _ -> new LongSummaryStatistics());
+                span.accept(tombstone.covered.firstSequence());
+                span.accept(tombstone.covered.lastSequence());
+            }
+        }
+        for (Map.Entry<Integer, LongSummaryStatistics> span : spans.entrySet()) {
+            int id = span.getKey();
+            if (id >= ends.size() || ends.get(id) < 0) {
+                problems.accept("partition %d is unavailable".formatted(id));
+                continue;
+            }
+            long first = Math.max(0, span.getValue().getMin());
+            long last = Math.min(span.getValue().getMax(), ends.get(id) - 1);
+            if (first <= last) {
+                server.read(id, first, last + 1, event -> visitor.visit(eventOf(id, event)));
+            }
+        }
     }
 
     /** Returns true if the search must be repeated when a lagging partition catches up. */
@@ -254,11 +323,18 @@ public final class UndoneErasures {
         saved.addAll(load(earlier.getLast().id()));
         List<String> ids =
                 Stream.concat(earlier.stream(), Stream.of(base)).map(BackupManifest::id).toList();
+        return findInChains(visitor -> scan(target, base, visitor, problems), earlier, ids, known);
+    }
+
+    /** Searches all backups, but skips the tombstones whose fingerprints are {@code known}. */
+    private List<Tombstone> findInChains(
+            StoreScan store, List<BackupManifest> earlier, List<String> ids, LongHashSet known)
+            throws IOException {
         List<Tombstone> undone = new ArrayList<>();
         int end = earlier.size();
         for (int start = end - 1; start >= 0; start--) {
             if (start == 0 || !continues(earlier.get(start), earlier.get(start - 1))) {
-                undone.addAll(findIn(base, earlier.subList(start, end), ids, known));
+                undone.addAll(findInChain(store, earlier.subList(start, end), ids, known));
                 end = start;
             }
         }
@@ -266,8 +342,8 @@ public final class UndoneErasures {
     }
 
     /** Searches one chain, because another may have different events at the same sequences. */
-    private List<Tombstone> findIn(
-            BackupManifest base, List<BackupManifest> chain, List<String> ids, LongHashSet known)
+    private List<Tombstone> findInChain(
+            StoreScan store, List<BackupManifest> chain, List<String> ids, LongHashSet known)
             throws IOException {
         candidates.clear();
         load(chain.getLast().id()).forEach(tombstone -> add(candidates, tombstone));
@@ -282,19 +358,14 @@ public final class UndoneErasures {
         searched.addAll(candidates.keySet());
         Map<Position, Event> readable = new LinkedHashMap<>();
         if (!candidates.isEmpty()) {
-            scan(
-                    target,
-                    base,
-                    event -> {
-                        if (candidates.containsKey(event.stream)) {
-                            nonEmpty.add(event.stream);
-                        }
-                        if (!covering(candidates, event).isEmpty()
-                                && covering(present, event).isEmpty()) {
-                            readable.put(event.position, event);
-                        }
-                    },
-                    problems);
+            store.run(event -> {
+                if (candidates.containsKey(event.stream)) {
+                    nonEmpty.add(event.stream);
+                }
+                if (!covering(candidates, event).isEmpty() && covering(present, event).isEmpty()) {
+                    readable.put(event.position, event);
+                }
+            });
         }
         return readable.isEmpty() ? List.of() : limitToShared(readable, chain, ids);
     }

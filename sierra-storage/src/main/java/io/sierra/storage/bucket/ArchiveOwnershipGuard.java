@@ -1,19 +1,24 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.storage.bucket.internal.ArchiveOwnerFile;
+import io.sierra.storage.bucket.internal.UnstartedOwnerMark;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Records which data directory owns a directory in cold storage. Only the owner deletes files
  * there, because a copied data directory has the same links as the original, which still needs
  * their targets. A copy cannot be told from a moved store, so after a move the operator deletes the
- * owner file.
+ * owner file. Only a directory with an {@link UnstartedOwnerMark} follows its owner automatically.
  */
 final class ArchiveOwnershipGuard {
     private ArchiveOwnershipGuard() {}
@@ -32,7 +37,8 @@ final class ArchiveOwnershipGuard {
     static void require(Device store, Device directory, String remedy) throws IOException {
         String ours = of(store);
         String owner = read(directory);
-        if (owner == null) {
+        if (owner == null
+                || (!owner.equals(ours) && hasMovedBeforeStart(store, directory, owner))) {
             write(directory, ours);
         } else if (!owner.equals(ours)) {
             throw new IOException(
@@ -44,6 +50,25 @@ final class ArchiveOwnershipGuard {
                                     owner.strip(),
                                     directory.describe(ArchiveOwnerFile.NAME),
                                     remedy));
+        }
+    }
+
+    private static boolean hasMovedBeforeStart(Device store, Device directory, String owner)
+            throws IOException {
+        return UnstartedOwnerMark.isIn(directory)
+                && UnstartedOwnerMark.mayClaim(store)
+                && !isInPlace(store, owner);
+    }
+
+    /** Returns true if the owner still has its recorded path, so that the store is a copy. */
+    private static boolean isInPlace(Device store, String owner) throws IOException {
+        Optional<Path> path = ArchiveOwnerFile.ownerIn(owner);
+        try {
+            // The real path differs if a move has left a symbolic link.
+            return path.isPresent()
+                    && of(store.outside(path.get().toRealPath().toString())).equals(owner);
+        } catch (NoSuchFileException | AccessDeniedException _) {
+            return false; // root may have restored into a directory that no server can use
         }
     }
 

@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.bucket.internal.UnstartedOwnerMark;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.segment.SegmentId;
@@ -182,6 +183,18 @@ record ArchivedFile(String target) {
     void requireOwner(Device store, String remedy) throws IOException {
         if (NAME.matcher(name()).matches()) {
             ArchiveOwnershipGuard.require(store, directory(store), remedy);
+        }
+    }
+
+    /**
+     * Ends the time in which this file's directory follows a moved store; see {@link
+     * UnstartedOwnerMark}.
+     */
+    void bindOwner(Device store, String remedy) throws IOException {
+        Device directory = directory(store);
+        if (UnstartedOwnerMark.isIn(directory)) {
+            requireOwner(store, remedy);
+            UnstartedOwnerMark.remove(directory);
         }
     }
 

@@ -10,6 +10,7 @@ import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -415,12 +416,24 @@ public final class BucketArchive {
 
     /** Throws if any archived file belongs to another data directory, which may delete it. */
     public void requireOwner() throws IOException {
-        Set<String> directories = new HashSet<>();
-        for (ArchivedFile file : archived.values()) {
-            if (directories.add(file.directoryPath())) {
-                file.requireOwner(device, COPY_WITHOUT_LINKS);
-            }
+        for (ArchivedFile file : oneFilePerDirectory()) {
+            file.requireOwner(device, COPY_WITHOUT_LINKS);
         }
+    }
+
+    /** Binds the files that a restore has archived to the current place of the data directory. */
+    @Internal
+    public void bindOwner() throws IOException {
+        for (ArchivedFile file : oneFilePerDirectory()) {
+            file.bindOwner(device, COPY_WITHOUT_LINKS);
+        }
+    }
+
+    private List<ArchivedFile> oneFilePerDirectory() {
+        Set<String> directories = new HashSet<>();
+        return archived.values().stream()
+                .filter(file -> directories.add(file.directoryPath()))
+                .toList();
     }
 
     /**

@@ -29,7 +29,7 @@ public interface TopologyAdmin {
     /** Returns true if every node, even one that is down, has confirmed a capability. Blocks. */
     boolean isConfirmed(Capability capability) throws IOException;
 
-    /** Returns true if another member was restored for a drill. Blocks. */
+    /** Returns true if another member has a drill mark that this node does not adopt. Blocks. */
     boolean hasDrillPeer() throws IOException;
 
     /** Plans a resize without starting it. Blocks. */

@@ -42,7 +42,8 @@ final class RecoverPartitionsCommand extends RemoteCommand {
             Such a backup stops after the recovery, until you take its target over:
               sierradb backup TARGET --address HOST:PORT --take-over
             The takeover lists the erasures to repeat. Also repeat all erasures that no backup has.
-            Backups with --dir need a new target instead, and list no erasures.\
+            Backups with --dir need a new target instead, and list no erasures.
+            A store that was restored with --as-it-was also needs a new target.\
             """;
 
     @Option(

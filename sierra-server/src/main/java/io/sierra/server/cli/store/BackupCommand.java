@@ -183,7 +183,7 @@ final class BackupCommand extends StoreCommand {
     private int backUpFiles(TargetLocation location) throws IOException, SettingsException {
         Path directory = dataDirectory();
         try (StoreFiles store = StoreFiles.open(directory)) {
-            new TargetGuard(location, /* takesOver= */ false, err()).admit(store);
+            new TargetGuard(location, BackupKind.DIR, /* takesOver= */ false, err()).admit(store);
 
             if (location.isContinuous()) {
                 throw new CommandFailedException(
@@ -231,7 +231,8 @@ final class BackupCommand extends StoreCommand {
                 BackupMethodValidator.checkForEvents(
                         location, cut.store().storeId(), source.history());
             }
-            TargetGuard guard = new TargetGuard(location, continuous.takesOver, err());
+            BackupKind kind = continuous.startsLog() ? BackupKind.CONTINUOUS : BackupKind.ADDRESS;
+            TargetGuard guard = new TargetGuard(location, kind, continuous.takesOver, err());
             guard.admit(source);
             if (isContinuous || continuous.startsLog()) {
                 return backUpContinuously(server, source, location, guard);
@@ -289,11 +290,7 @@ final class BackupCommand extends StoreCommand {
                 return 1;
             }
         } catch (DivergedStoreException e) {
-            throw new CommandFailedException(
-                    e.getMessage()
-                            + ", or pass --take-over once if this store replaces the backed-up"
-                            + " store",
-                    e);
+            throw new CommandFailedException(guard.explain(e), e);
         } catch (UnsupportedOperationException e) {
             throw new CommandFailedException(String.valueOf(e.getMessage()), e);
         } catch (InterruptedException _) {

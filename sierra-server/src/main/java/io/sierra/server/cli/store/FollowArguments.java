@@ -37,7 +37,8 @@ final class FollowArguments {
             names = "--take-over",
             description =
                     "Continue a continuous backup with a restored store, and stop the backups of"
-                            + " the previous store. Earlier recovery points are kept.")
+                            + " the previous store. Earlier recovery points are kept. After restore"
+                            + " --as-it-was, use a new target instead.")
     boolean takesOver;
 
     /** For tests and benchmarks. */

@@ -67,6 +67,15 @@ final class RestoreCommand extends StoreCommand {
                 Reset their checkpoints and rebuild their read models before you start them.\
             """;
 
+    private static final String NEW_TARGET_ADVICE =
+            """
+            If this store replaces the original, start its server, and repeat the correct erasures.
+            Then give each backup a new target, because a restore from an old target would erase
+            the data again. Change the continuous backup, with its usual connection options, to:
+                sierradb backup NEW_TARGET --address HOST:PORT --follow
+            Once the new targets have a backup, delete the old backups, which no erasure reaches.\
+            """;
+
     @Parameters(
             paramLabel = "TARGET",
             description = "Directory or s3://BUCKET/PREFIX that holds the backups.")
@@ -231,7 +240,9 @@ final class RestoreCommand extends StoreCommand {
         if (result.hasDeadlineRecords()) {
             DeadlineReport.print(directory, result.manifest().store(), out);
         }
-        if (!isDrill) {
+        if (!isDrill && skipLaterDeletions) {
+            out.println(NEW_TARGET_ADVICE);
+        } else if (!isDrill) {
             boolean isContinuous = BackupId.isBase(result.manifest().id());
             out.println(
                     backupAdvice(isContinuous ? ShellWord.of(requireNonNull(target)) : "TARGET"));

@@ -5,15 +5,19 @@ import io.sierra.server.cli.transfer.RemoteStore;
 import io.sierra.storage.archive.internal.RestoreDrillGuard;
 import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.RecoveryPoints;
-import io.sierra.storage.backup.internal.IdFile;
+import io.sierra.storage.backup.UndoneErasures;
+import io.sierra.storage.backup.internal.BackupKind;
+import io.sierra.storage.backup.internal.DivergedStoreException;
+import io.sierra.storage.backup.internal.UnreadablePartitionException;
 import io.sierra.storage.backup.internal.delta.TakeoverCheck;
 import io.sierra.storage.backup.internal.targets.TargetLocation;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.clone.internal.CloneDirectory;
-import io.sierra.storage.io.AtomicFile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -23,9 +27,12 @@ import java.util.UUID;
 final class TargetGuard {
     private final TargetLocation location;
     private final PrintWriter err;
+    private final BackupKind kind;
     private boolean isTakeoverPending;
+    private boolean isAsItWas;
 
-    TargetGuard(TargetLocation location, boolean takesOver, PrintWriter err) {
+    TargetGuard(TargetLocation location, BackupKind kind, boolean takesOver, PrintWriter err) {
+        this.kind = kind;
         this.location = location;
         this.isTakeoverPending = takesOver;
         this.err = err;
@@ -41,7 +48,7 @@ final class TargetGuard {
         }
         UUID storeId = store.meta().storeId();
         if (RestoreDrillGuard.isMarked(store.device())) {
-            admitDrill(storeId, IdFile.HISTORY.of(store.device()).orElse(storeId));
+            new DrillAdmission(location).admit(store);
         }
         // Check before locking, because a target that is too full to lock is pruned.
         try (BackupTarget target = location.view()) {
@@ -53,8 +60,9 @@ final class TargetGuard {
 
     /** Throws if a server must not be backed up to the target. Call for each new connection. */
     void admit(RemoteStore source) throws IOException {
+        isAsItWas = source.isAsItWas();
         if (source.isDrill()) {
-            admitDrill(source.cut().store().storeId(), source.history());
+            new DrillAdmission(location).admit(source, kind);
         }
         if (isTakeoverPending) {
             checkTakeover(source);
@@ -66,37 +74,58 @@ final class TargetGuard {
         isTakeoverPending = false;
     }
 
-    /** A drill's copy may write only to a target that is empty, or that the same copy owns. */
-    private void admitDrill(UUID storeId, UUID history) throws IOException {
-        String marker = "manifests/" + history + ".drill";
-        try (BackupTarget target = location.view()) {
-            boolean isOwner =
-                    target.baseIds().isEmpty()
-                            ? target.device().exists(marker)
-                            : TakeoverCheck.isOwner(target, location.log(), history);
-            if (isOwner) {
-                return;
-            }
-            requireNoBackups(target); // before the lock, which would disturb the original's backup
-        }
-        try (BackupTarget target = location.openOrCreate(storeId)) {
-            requireNoBackups(target);
-            AtomicFile.write(target.device(), marker, new byte[] {'\n'});
-        }
+    /** Returns the error for the last admitted server, with the remedies that suit its restore. */
+    String explain(DivergedStoreException failure) {
+        return failure.getMessage()
+                + (isAsItWas
+                        ? ". The store was restored with --as-it-was, so a target from before that"
+                                + " restore would erase data again"
+                        : ", or pass --take-over once if this store replaces the backed-up store");
     }
 
-    private void requireNoBackups(BackupTarget target) throws IOException {
-        if (!target.ids().isEmpty()) {
+    /** Runs before the takeover writes its fence, which would assign the target to the store. */
+    private void requireNoUndoneErasures(BackupTarget target, RemoteStore source)
+            throws IOException {
+        List<String> problems = new ArrayList<>();
+        List<UndoneErasures.Tombstone> undone = List.of();
+        try {
+            undone =
+                    new UndoneErasures(target, problems::add)
+                            .findOnServer(source, source.cut().ends());
+        } catch (UnreadablePartitionException e) {
+            problems.add(String.valueOf(e.getMessage()));
+        }
+        String rejection =
+                "cannot take over %s: the store was restored with --as-it-was, and %s: use a new"
+                        + " target";
+        List<String> commands = UndoneErasures.commandsFor(undone);
+        if (!commands.isEmpty()) {
+            err.println(
+                    "sierradb: the target holds erasures that the server lacks. Repeat only the"
+                            + " correct ones, in redis-cli:");
+            commands.forEach(command -> err.println("  " + command));
+            err.flush();
+        }
+        if (!undone.isEmpty()) {
             throw new CommandFailedException(
-                    "the store was restored with --drill, so it cannot write to the backups in "
-                            + location
-                            + ": use a new target or, if this copy replaces the original, delete"
-                            + " the file 'drill' in the restored directory and restart its server");
+                    rejection.formatted(
+                            location, "every restore from this target would erase the data again"));
+        }
+        if (!problems.isEmpty()) {
+            throw new CommandFailedException(
+                    rejection.formatted(
+                            location,
+                            "the target's erasures cannot be checked ("
+                                    + problems.getFirst()
+                                    + ")"));
         }
     }
 
     private void checkTakeover(RemoteStore source) throws IOException {
         try (BackupTarget target = location.view()) {
+            if (isAsItWas && !TakeoverCheck.isOwner(target, location.log(), source.history())) {
+                requireNoUndoneErasures(target, source);
+            }
             TakeoverCheck check =
                     new TakeoverCheck(target, location.log(), source, source.cut().ends());
             switch (check.run(source.cut().store().storeId(), source.history())) {

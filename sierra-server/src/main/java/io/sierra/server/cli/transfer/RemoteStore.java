@@ -16,6 +16,7 @@ import io.sierra.server.cli.transfer.internal.remote.StreamRef;
 import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.EventBackup;
+import io.sierra.storage.backup.internal.BackupKind;
 import io.sierra.storage.backup.internal.UnreadablePartitionException;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.ExpiredRange;
@@ -25,6 +26,7 @@ import io.sierra.storage.segment.LostRange;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -63,6 +65,8 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
     private final Cut cut;
     private final UUID history;
     private final boolean isDrill;
+    private final Optional<Instant> drillTime;
+    private final boolean isAsItWas;
     private ScanPacer pacer;
     private @Nullable UUID lossId;
     private boolean wasLastCutOfOneInstant;
@@ -103,6 +107,11 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
             cut = read(reply);
             history = historyIn(reply, cut);
             isDrill = reply.entries().containsKey("drill");
+            drillTime =
+                    reply.entries().containsKey("drill_time")
+                            ? Optional.of(Instant.ofEpochMilli(reply.number("drill_time")))
+                            : Optional.empty();
+            isAsItWas = reply.entries().containsKey("as_it_was");
             pacer = pacerFor(Duration.ZERO, cut);
         } catch (RespValue.RefusedException e) {
             link.close();
@@ -289,6 +298,27 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
     @Internal
     public boolean isDrill() {
         return isDrill;
+    }
+
+    /** Returns when the node was restored for a drill, if the server reports that time. */
+    @Internal
+    public Optional<Instant> drillTime() {
+        return drillTime;
+    }
+
+    /** Returns true if the store was restored without the later erasures. */
+    @Internal
+    public boolean isAsItWas() {
+        return isAsItWas;
+    }
+
+    /**
+     * Tells the server that a kind of backup is overdue. Servers before 0.9.0 ignore the report.
+     */
+    @Internal
+    public void noteExpected(BackupKind kind) throws IOException {
+        RespValue _ =
+                link.call(List.of("ECUT", "EXPECT", kind.label()), StoredFractions.UNSUPPORTED);
     }
 
     @Internal

@@ -11,7 +11,10 @@ import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** Executes {@code ECUT DONE} and {@code ECUT RETIRE}, which update the {@link BackupTimes}. */
+/**
+ * Executes {@code ECUT DONE}, {@code ECUT EXPECT} and {@code ECUT RETIRE}, which update the {@link
+ * BackupTimes}.
+ */
 final class BackupReports {
     private BackupReports() {}
 
@@ -48,11 +51,20 @@ final class BackupReports {
         }
     }
 
+    static void expect(Arguments request, Client client) {
+        BackupKind kind = kindIn(request);
+        begin(client, times -> times.expect(kind));
+    }
+
     static void retire(Arguments request, Client client) {
+        BackupKind kind = kindIn(request);
+        begin(client, times -> times.retire(kind, Instant.now()));
+    }
+
+    private static BackupKind kindIn(Arguments request) {
         for (BackupKind kind : BackupKind.values()) {
             if (request.is(2, kind.name())) {
-                begin(client, times -> times.retire(kind, Instant.now()));
-                return;
+                return kind;
             }
         }
         throw new RefusedException("INVALIDARG kind must be continuous, address or dir");

@@ -1,7 +1,6 @@
 package io.sierra.server.commands.server;
 
 import io.sierra.cluster.ConsistentSnapshot;
-import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.User;
@@ -11,7 +10,6 @@ import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.Features;
-import io.sierra.storage.archive.internal.RestoreDrillGuard;
 import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.bucket.internal.EventClock;
 import io.sierra.storage.read.EventReader;
@@ -48,6 +46,7 @@ public final class CutCommand extends ImmediateCommand {
         User limits = client.access().limits();
         boolean isDone = 2 <= request.count() && request.count() <= 4 && request.is(1, "DONE");
         boolean retires = request.count() == 3 && request.is(1, "RETIRE");
+        boolean expects = request.count() == 3 && request.is(1, "EXPECT");
         boolean listsExpired = request.count() == 5 && request.is(1, "GONE");
         boolean listsFractions = request.count() == 5 && request.is(1, "FRACTIONS");
         boolean describesLoss = request.count() == 4 && request.is(1, "LOST");
@@ -55,6 +54,7 @@ public final class CutCommand extends ImmediateCommand {
         if (request.count() > 1
                 && !isDone
                 && !retires
+                && !expects
                 && !skipsUnavailable
                 && !listsExpired
                 && !describesLoss
@@ -62,7 +62,7 @@ public final class CutCommand extends ImmediateCommand {
             throw new RefusedException(
                     "ERR syntax error, expected ECUT [AVAILABLE|DONE], or ECUT GONE|FRACTIONS"
                             + " <partition> <start> <end>, or ECUT LOST <partition> <sequence>,"
-                            + " or ECUT RETIRE <kind>");
+                            + " or ECUT RETIRE|EXPECT <kind>");
         }
         if (limits != null && !limits.seesWholeStore()) {
             throw new RefusedException(NO_PERMISSION);
@@ -84,6 +84,8 @@ public final class CutCommand extends ImmediateCommand {
             BackupReports.done(request, client);
         } else if (retires) {
             BackupReports.retire(request, client);
+        } else if (expects) {
+            BackupReports.expect(request, client);
         } else {
             client.async().beginBlocking(() -> takeSnapshot(client, skipsUnavailable));
         }
@@ -218,7 +220,10 @@ public final class CutCommand extends ImmediateCommand {
     private static Runnable takeSnapshot(Client client, boolean skipsUnavailable) {
         try {
             Path directory = Path.of(client.node().status().directory());
-            boolean isDrill = skipsUnavailable && isDrill(client, directory);
+            RestoreFields restore =
+                    skipsUnavailable
+                            ? RestoreFields.of(client.node(), directory)
+                            : RestoreFields.NONE;
             ConsistentSnapshot snapshot =
                     skipsUnavailable
                             ? client.node().snapshotOfAvailable()
@@ -231,17 +236,11 @@ public final class CutCommand extends ImmediateCommand {
             if (skipsUnavailable) {
                 IdFile.LOSS.of(directory).ifPresent(id -> ids.put("loss", id));
             }
-            return () -> write(snapshot, ids, /* addsTime= */ skipsUnavailable, isDrill, client);
+            return () -> write(snapshot, ids, /* addsTime= */ skipsUnavailable, restore, client);
         } catch (IOException | RuntimeException e) {
             String problem = "TRYAGAIN " + e.getMessage();
             return () -> client.connection().replyError(problem);
         }
-    }
-
-    /** In a cluster, only the restored node has the marker. */
-    private static boolean isDrill(Client client, Path directory) throws IOException {
-        TopologyAdmin cluster = client.node().topology();
-        return RestoreDrillGuard.isMarked(directory) || (cluster != null && cluster.hasDrillPeer());
     }
 
     /**
@@ -252,14 +251,14 @@ public final class CutCommand extends ImmediateCommand {
             ConsistentSnapshot snapshot,
             Map<String, UUID> ids,
             boolean addsTime,
-            boolean isDrill,
+            RestoreFields restore,
             Client client) {
         RespWriter out = client.reply();
         Set<String> features = new TreeSet<>(snapshot.features());
         features.removeAll(Features.UNLISTED);
         features.remove(Features.COMPRESSED); // the backup tool writes plain segments
         out.mapHeader(
-                (features.isEmpty() ? 5 : 6) + ids.size() + (addsTime ? 1 : 0) + (isDrill ? 1 : 0));
+                (features.isEmpty() ? 5 : 6) + ids.size() + (addsTime ? 1 : 0) + restore.count());
         out.bulk(features.isEmpty() ? "store_id" : "store");
         out.bulk(snapshot.storeId().toString());
         if (!features.isEmpty()) {
@@ -280,10 +279,7 @@ public final class CutCommand extends ImmediateCommand {
             out.bulk(name);
             out.bulk(id.toString());
         });
-        if (isDrill) {
-            out.bulk("drill");
-            out.bool(true);
-        }
+        restore.write(out);
         if (addsTime) {
             out.bulk("time");
             out.integer(Instant.now().toEpochMilli());

@@ -146,7 +146,9 @@ function backupLines(fields, isProblemListed) {
     const others = isCluster && 'Backups of other nodes are not shown.';
     const kinds = backupsByKind(fields);
     if (kinds.length > 0) {
-        return kinds.map((last) => line(`${since(last.millis)} ago (${last.name})`, last.hasStopped, time(last.millis), others));
+        return kinds.map((last) => last.millis === 0
+            ? line(`Rejected (${last.name})`, last.hasStopped, others)
+            : line(`${since(last.millis)} ago (${last.name})`, last.hasStopped, time(last.millis), others));
     }
     return [millis > 0 ? line(`${since(millis)} ago`, Date.now() - millis > OLD_BACKUP_MILLIS, time(millis), others)
         : isProblemListed && !isCluster ? line('Run sierradb backup to create one', false)

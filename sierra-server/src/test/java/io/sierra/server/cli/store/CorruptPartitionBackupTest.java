@@ -307,9 +307,9 @@ final class CorruptPartitionBackupTest {
                 .contains("kept", "newer", "later")
                 .doesNotContain("secret");
         replaceLiveWith(restore(0, "--as-it-was"));
-        assertThat(erasuresIn(backUp(0, "--take-over"))).isEqualTo(commands);
+        assertThat(erasuresIn(backUp(1, "--take-over"))).isEqualTo(commands);
         call("live", commands);
-        backUp(0, "");
+        assertThat(erasuresIn(backUp(0, "--take-over"))).isEmpty();
         assertThat(stateOf("live").toString())
                 .contains("kept", "newer", "later")
                 .doesNotContain("secret");

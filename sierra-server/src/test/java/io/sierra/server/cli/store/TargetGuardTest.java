@@ -7,15 +7,21 @@ import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.internal.BackupKind;
 import io.sierra.storage.backup.internal.BackupTimes;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which stores may write to the targets of an original store. */
 @IntegrationTest
@@ -64,17 +70,25 @@ final class TargetGuardTest {
     @Test
     void restoredCluster_takesOverThroughAnyNode_unlessItIsADrill() throws Exception {
         try (RealCluster cluster = new RealCluster(home.resolve("cluster"), 2, 2)) {
-            succeed("restore log --drill --dir " + cluster.data(0));
+            succeed("restore log --drill --as-it-was --dir " + cluster.data(0));
             cluster.store =
                     StoreOptions.defaults().withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
             cluster.startAll();
             assertThat(fail("backup log --take-over --address " + cluster.address(1)))
                     .contains(DRILL);
 
+            assertThat(cluster.data(1).resolve("drill")).exists();
+            assertThat(cluster.data(1).resolve("as-it-was")).exists();
+
             Files.delete(cluster.data(0).resolve("drill"));
             String takeover = " --take-over --address " + cluster.address(0);
             assertThat(succeed("backup log" + takeover)).doesNotContain("unrelated");
             assertThat(succeed("backup single" + takeover)).doesNotContain("unrelated");
+
+            cluster.stop(0);
+            cluster.start(0);
+            RealCluster.await(
+                    "node 1 is promoted", () -> Files.notExists(cluster.data(1).resolve("drill")));
         }
     }
 
@@ -119,6 +133,96 @@ final class TargetGuardTest {
         succeed("backup files --dir new");
         assertThat(times.last(BackupKind.DIR)).isPresent();
         assertThat(times.last(BackupKind.ADDRESS)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", " TIMESTAMP 5"})
+    void olderDrill_continuesTheTargetsWithItsOwnEntries(String option) throws IOException {
+        succeed("restore files --dir copy --drill");
+        Files.delete(home.resolve("copy/drill"));
+        try (RealServer copy = start("copy");
+                RespClient client = new RespClient(copy.address())) {
+            client.call(("EAPPEND order-1 Paid" + option).split(" ", -1));
+            succeed("backup files --dir copy");
+            succeed("backup single" + at(copy));
+            Files.createFile(home.resolve("copy/drill"));
+
+            succeed("backup files --dir copy");
+            succeed("backup single" + at(copy));
+        }
+        succeed("restore files --dir second --drill");
+        assertThat(fail("backup files --dir second")).contains(DRILL);
+    }
+
+    @Test
+    void olderIdleDrill_continuesOnlyTheTargetWhoseBackupItRecorded() throws IOException {
+        succeed("restore files --dir copy --drill");
+        Files.delete(home.resolve("copy/drill"));
+        succeed("backup files --dir live");
+        succeed("backup own --dir copy");
+        Files.createFile(home.resolve("copy/drill"));
+        Files.delete(home.resolve("copy/last-backup-dir"));
+        try (BackupTarget own = BackupTarget.open(home.resolve("own"))) {
+            new BackupTimes(home.resolve("copy"))
+                    .record(Instant.parse(own.manifest(Optional.empty()).finishedAt()));
+        }
+
+        assertThat(fail("backup files --dir copy")).contains(DRILL);
+        succeed("backup own --dir copy");
+        succeed("backup own --dir copy");
+    }
+
+    @Test
+    void olderDrill_isRejectedByTheOriginalsLaterBackups_andRaisesTheAlerts() throws IOException {
+        String[] mirrored = {"EAPPEND", "order-1", "Paid", "EVENT_ID", new UUID(1, 2).toString()};
+        try (RealServer live = start("live");
+                RespClient client = new RespClient(live.address())) {
+            client.call("EAPPEND", "order-2", "Due", "TIMESTAMP", "4000000000000");
+            succeed("backup files --dir live");
+            succeed("restore files --dir copy --drill");
+            Files.writeString(home.resolve("copy/drill"), "");
+            assertThat(client.call(mirrored)).doesNotStartWith("-");
+            succeed("backup files --dir live");
+            succeed("backup single" + at(live));
+        }
+        try (RealServer copy = start("copy");
+                RespClient client = new RespClient(copy.address())) {
+            client.call(mirrored);
+
+            assertThat(fail("backup files --dir copy")).contains(DRILL);
+            assertThat(fail("backup single" + at(copy))).contains(DRILL);
+
+            assertThat(client.call("INFO", "persistence"))
+                    .contains("backup_time_dir:0", "backup_time_address:0");
+        }
+    }
+
+    @Test
+    void storeAsItWas_takesOverOnlyWithoutUndoneErasures() throws IOException {
+        try (RealServer live = start("live");
+                RespClient client = new RespClient(live.address())) {
+            client.call("EERASE", "order-1", "-", "+");
+            succeed("backup log" + at(live));
+            succeed("backup single" + at(live));
+        }
+        assertThat(succeed("restore files --as-it-was --dir then"))
+                .contains("new target")
+                .doesNotContain("--take-over");
+
+        try (RealServer then = start("then");
+                RespClient client = new RespClient(then.address())) {
+            for (String target : new String[] {"log", "single"}) {
+                assertThat(fail("backup " + target + " --take-over" + at(then)))
+                        .contains("use a new target", "EERASE order-1 0 0");
+                assertThat(fail("backup " + target + at(then)))
+                        .contains("use a new target")
+                        .doesNotContain("--take-over");
+            }
+            succeed("backup new --take-over" + at(then));
+
+            client.call("EERASE", "order-1", "-", "+");
+            assertThat(succeed("backup log --take-over" + at(then))).doesNotContain("EERASE");
+        }
     }
 
     private RealServer start(String directory) throws IOException {

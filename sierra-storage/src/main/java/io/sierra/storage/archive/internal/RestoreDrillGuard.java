@@ -6,23 +6,53 @@ import io.sierra.storage.internal.CloneId;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.Optional;
 import java.util.UUID;
 
 /**
  * Keeps a trial copy of a store from moving segments to the original's cold storage, where the
  * original's erasures would never reach them.
+ *
+ * <p>The mark holds the time of the restored recovery point, and applies to a whole cluster. The
+ * mark of a release before 0.9.0 is empty, and keeps only its own node out of cold storage.
  */
 public final class RestoreDrillGuard {
     private static final String MARKER = "drill";
 
     private RestoreDrillGuard() {}
 
-    /** Marks a restored store as a trial copy. */
+    /** Marks a store as a trial copy of an unknown recovery point. */
     public static void mark(Device store) throws IOException {
-        AtomicFile.write(store, MARKER, new byte[0]);
+        mark(store, Instant.EPOCH);
+    }
+
+    /** Marks a restored store as a trial copy. */
+    public static void mark(Device store, Instant recoveryPoint) throws IOException {
+        AtomicFile.write(store, MARKER, (recoveryPoint + "\n").getBytes(StandardCharsets.UTF_8));
+    }
+
+    public static void unmark(Device store) throws IOException {
+        store.delete(MARKER);
+        store.syncDirectory("");
+    }
+
+    /** Returns true if the store has a mark that applies to all members of its cluster. */
+    public static boolean isMarkedForCluster(Device store) throws IOException {
+        return isMarked(store) && AtomicFile.read(store, MARKER).length > 0;
+    }
+
+    /** Returns the recovery point of a marked store; the epoch if the mark does not name one. */
+    public static Instant recoveryPointOf(Path directory) throws IOException {
+        try {
+            return Instant.parse(Files.readString(directory.resolve(MARKER)).strip());
+        } catch (DateTimeParseException _) {
+            return Instant.EPOCH;
+        }
     }
 
     public static boolean isMarked(Device store) throws IOException {
@@ -42,8 +72,7 @@ public final class RestoreDrillGuard {
     public static String objection(Device store, UUID storeId, CloneId cloneId, Device archive)
             throws IOException {
         if (isMarked(store)) {
-            return "no segments move during a restore drill: to use this store in production, delete %s and restart the server"
-                    .formatted(store.describe(MARKER));
+            return objectionOfMark(store);
         }
         for (String name : archive.list("")) {
             if (name.startsWith(storeId + "-")
@@ -58,6 +87,12 @@ public final class RestoreDrillGuard {
             }
         }
         return "";
+    }
+
+    /** Returns the objection for a marked store. */
+    public static String objectionOfMark(Device store) {
+        return "no segments move during a restore drill: to use this store in production, delete %s and restart the server"
+                .formatted(store.describe(MARKER));
     }
 
     /** Returns false for a sibling, and for an unrelated store that has taken the owner's path. */

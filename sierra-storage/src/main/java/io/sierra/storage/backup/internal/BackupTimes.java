@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * The files of a data directory that record its backups for monitoring. Each value has its own
@@ -20,12 +21,39 @@ import java.util.function.Function;
 public record BackupTimes(Path directory) {
     private static final String LAST = "last-backup";
     private static final String INTERVAL = LAST + "-interval";
+    private static final String BEFORE_KINDS = LAST + "-before-kinds";
 
     /** Records a successful backup, which also ends a retirement of its kind. */
     public void record(BackupKind kind, Instant time) throws IOException {
+        writeKind(kind, time);
+        write(LAST, time, fileOf(kind));
+    }
+
+    /** Makes a kind overdue until its next success. */
+    public void expect(BackupKind kind) throws IOException {
+        writeKind(kind, Instant.EPOCH);
+    }
+
+    private void writeKind(BackupKind kind, Instant time) throws IOException {
         String name = fileOf(kind);
+        Optional<Instant> earlier = lastIfNoKindIsKnown();
+        if (earlier.isPresent()) {
+            write(BEFORE_KINDS, earlier.get(), name);
+        }
         write(name, time, name);
-        write(LAST, time, name);
+    }
+
+    /** Returns the time of the last backup by a release before 0.8.0, which recorded no kinds. */
+    public Optional<Instant> lastBeforeKinds() {
+        return lastIfNoKindIsKnown().or(() -> read(BEFORE_KINDS, Instant::parse));
+    }
+
+    private Optional<Instant> lastIfNoKindIsKnown() {
+        boolean isAnyKnown =
+                Stream.of(BackupKind.values())
+                        .anyMatch(
+                                kind -> last(kind).isPresent() || lastRetirement(kind).isPresent());
+        return isAnyKnown ? Optional.empty() : last();
     }
 
     /** Records a successful backup of an unknown kind. */

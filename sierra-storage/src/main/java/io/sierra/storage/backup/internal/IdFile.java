@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -34,6 +35,15 @@ public enum IdFile {
 
     IdFile(String fileName) {
         this.fileName = fileName;
+    }
+
+    /** Returns when the file was written; empty if the file does not exist. */
+    public Optional<Instant> timeIn(Path directory) throws IOException {
+        try {
+            return Optional.of(Files.getLastModifiedTime(directory.resolve(fileName)).toInstant());
+        } catch (NoSuchFileException _) {
+            return Optional.empty();
+        }
     }
 
     public void create(Device store) throws IOException {

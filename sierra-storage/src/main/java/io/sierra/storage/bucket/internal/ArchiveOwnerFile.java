@@ -28,7 +28,12 @@ public final class ArchiveOwnerFile {
         if (!Files.isRegularFile(file)) {
             return Optional.empty();
         }
-        Matcher text = TEXT.matcher(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+        return ownerIn(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+    }
+
+    /** Returns the data directory that the contents of an owner file name. */
+    public static Optional<Path> ownerIn(String contents) {
+        Matcher text = TEXT.matcher(contents);
         return text.matches() ? Optional.of(Path.of(text.group(1))) : Optional.empty();
     }
 }

@@ -90,7 +90,8 @@ public final class ClusterAdmin implements TopologyAdmin {
         return thread.call(() ->
                 membership.known().stream()
                         .filter(membership::isMember)
-                        .anyMatch(node -> Handshakes.isOfDrill(membership.helloOf(node))));
+                        .anyMatch(
+                                node -> RestoreMarks.hasLocalDrillMark(membership.helloOf(node))));
     }
 
     @Override

@@ -602,6 +602,9 @@ public final class ClusterManager {
             targets.invalidate();
         }
         boolean isCompatible = handshakes.onHello(node, incarnation, hello);
+        if (handshakes.adoptMarksOf(node, hello)) {
+            admission.admitAll();
+        }
         admission.admit(node);
         Wanted wanted = membership.wanted();
         boolean knowsSameResize = hello.resize().equals(membership.resize());
@@ -846,6 +849,9 @@ public final class ClusterManager {
             if (membership.identity().clusterId() == null && cluster != null) {
                 membership.size().write(device); // older releases' clusters lack this file
                 Resize.forget(device);
+                if (!identity.isFounding()) {
+                    handshakes.takeMarksOf(cluster);
+                }
                 if (isEmpty) {
                     store.setFeatures(membership.featuresIn(cluster));
                 }

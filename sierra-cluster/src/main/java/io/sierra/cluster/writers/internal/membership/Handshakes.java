@@ -10,7 +10,6 @@ import io.sierra.cluster.membership.internal.NodeReport;
 import io.sierra.cluster.membership.internal.TopologyAgreement;
 import io.sierra.cluster.replica.Replicas;
 import io.sierra.cluster.transport.PeerTransport;
-import io.sierra.storage.archive.internal.RestoreDrillGuard;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.util.HashMap;
@@ -18,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,13 +31,10 @@ final class Handshakes {
     /** Uses ClusterManager's logger, so that existing log configuration applies. */
     private static final Logger LOG = LoggerFactory.getLogger(ClusterManager.LOGGER);
 
-    /** Marks a drill's copy among the known features, where older releases ignore unknown names. */
-    private static final String DRILL = "restore-drill";
-
     private final ClusterOptions options;
     private final Hello.Layout layout;
     private final boolean isEmpty;
-    private final boolean isDrill;
+    private final RestoreMarks marks;
     private final Device device;
     private final Membership membership;
     private final TopologyAgreement topology;
@@ -69,13 +66,14 @@ final class Handshakes {
         this.options = options;
         this.layout = layout;
         this.isEmpty = isEmpty;
-        this.isDrill = RestoreDrillGuard.isMarked(device);
+        this.marks = new RestoreMarks(device);
         this.device = device;
         this.membership = membership;
         this.topology = topology;
         this.replicas = replicas;
         this.releases = releases;
         this.transport = transport;
+        membership.setDrill(marks.isDrillRunning());
     }
 
     /** Returns the handshake that this node announced last. */
@@ -136,17 +134,46 @@ final class Handshakes {
 
     private Hello.Knowledge knowledge() {
         Hello.Knowledge features = membership.knowledge();
-        if (!isDrill) {
-            return features;
-        }
         Set<String> known = new TreeSet<>(features.known());
-        known.add(DRILL);
+        known.addAll(marks.names());
         return new Hello.Knowledge(known, features.needed(), features.proposed());
     }
 
-    /** Returns true if the sender's directory was restored for a drill. */
-    static boolean isOfDrill(@Nullable Hello hello) {
-        return hello != null && hello.knowledge().known().contains(DRILL);
+    /** Gives an empty node the {@link RestoreMarks} of a cluster. Call before the node joins. */
+    void takeMarksOf(UUID cluster) throws IOException {
+        marks.clear();
+        for (int node : membership.known()) {
+            Hello hello = Objects.requireNonNull(membership.helloOf(node));
+            if (cluster.equals(hello.clusterId())) {
+                marks.adopt(hello.knowledge().known());
+            }
+        }
+        membership.setDrill(marks.isDrillRunning());
+    }
+
+    /**
+     * Adopts the {@link RestoreMarks} of a member, and returns true if this node's marks have
+     * changed.
+     */
+    boolean adoptMarksOf(int node, Hello hello) {
+        if (!membership.isMember(node)) {
+            return false;
+        }
+        Set<String> before = marks.names();
+        try {
+            marks.adopt(hello.knowledge().known());
+        } catch (IOException e) {
+            LOG.error(
+                    "failed to save the marks of the cluster's restore in the data directory;"
+                            + " retrying at the next handshake",
+                    e);
+        }
+        if (marks.names().equals(before)) {
+            return false;
+        }
+        membership.setDrill(marks.isDrillRunning());
+        announce();
+        return true;
     }
 
     /** Passes a handshake to the membership; returns false if the node is incompatible. */

@@ -4,9 +4,11 @@ import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.BackupTarget;
+import io.sierra.storage.backup.internal.AsItWasMark;
 import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.backup.internal.targets.Sha256;
 import io.sierra.storage.bucket.OfflineBucket;
+import io.sierra.storage.bucket.internal.UnstartedOwnerMark;
 import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.internal.BulkWriteRule;
 import io.sierra.storage.internal.CloneId;
@@ -39,6 +41,8 @@ public record RestoreDirectory(Device device) {
                     CloneId.STORE_PATH,
                     "cut-",
                     "drill",
+                    AsItWasMark.PATH,
+                    UnstartedOwnerMark.FIRST_START,
                     "ends-early-",
                     "history-id",
                     TombstoneSpool.PATH,

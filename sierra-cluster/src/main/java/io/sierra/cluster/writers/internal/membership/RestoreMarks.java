@@ -1,0 +1,120 @@
+package io.sierra.cluster.writers.internal.membership;
+
+import io.sierra.cluster.membership.Hello;
+import io.sierra.cluster.membership.Membership;
+import io.sierra.storage.archive.internal.RestoreDrillGuard;
+import io.sierra.storage.backup.internal.AsItWasMark;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Device;
+import java.io.IOException;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Spreads the marks of a restore to all members of the restored cluster, so that the marks outlive
+ * the restored node. The marks travel among the known features of a {@link Hello}, where older
+ * releases ignore unknown names. Confined to the {@link ClusterThread}.
+ *
+ * <p>A cluster stems from at most one restore, so its {@link Drill} only advances, and the latest
+ * state of any member wins.
+ */
+final class RestoreMarks {
+    /** Exists once this node has known of a drill, so that a missing mark means a promotion. */
+    private static final String WITNESS = "cluster.drill";
+
+    /** Announced for the mark of any release. Release 0.8.0 knows only this name. */
+    private static final String MARKED = "restore-drill";
+
+    private static final String RUNNING = "restore-drill-running";
+    private static final String PROMOTED = "restore-drill-promoted";
+    private static final String AS_IT_WAS = "restore-as-it-was";
+
+    private enum Drill {
+        NONE,
+        RUNNING,
+        PROMOTED
+    }
+
+    private final Device device;
+    private final boolean hasOlderMark;
+    private Drill drill;
+    private boolean isAsItWas;
+
+    RestoreMarks(Device device) throws IOException {
+        this.device = device;
+        this.isAsItWas = AsItWasMark.isIn(device);
+        boolean isRunning = RestoreDrillGuard.isMarkedForCluster(device);
+        this.hasOlderMark = !isRunning && RestoreDrillGuard.isMarked(device);
+        if (isRunning) {
+            createWitness(device);
+            this.drill = Drill.RUNNING;
+        } else {
+            this.drill = device.exists(WITNESS) ? Drill.PROMOTED : Drill.NONE;
+        }
+    }
+
+    boolean isDrillRunning() {
+        return drill == Drill.RUNNING;
+    }
+
+    /** Returns the names that this node announces. */
+    Set<String> names() {
+        Set<String> names = new TreeSet<>(Set.of(Membership.ADOPTS_RESTORE_MARKS));
+        if (hasOlderMark || drill == Drill.RUNNING) {
+            names.add(MARKED);
+        }
+        if (drill != Drill.NONE) {
+            names.add(drill == Drill.RUNNING ? RUNNING : PROMOTED);
+        }
+        if (isAsItWas) {
+            names.add(AS_IT_WAS);
+        }
+        return names;
+    }
+
+    /** Returns true if the sender has a drill mark that the other members do not adopt. */
+    static boolean hasLocalDrillMark(@Nullable Hello hello) {
+        return hello != null
+                && hello.knowledge().known().contains(MARKED)
+                && !hello.knowledge().known().contains(RUNNING);
+    }
+
+    /** Durably adopts the marks among the names that the other members announce. */
+    void adopt(Set<String> announced) throws IOException {
+        if (!isAsItWas && announced.contains(AS_IT_WAS)) {
+            AsItWasMark.create(device);
+            isAsItWas = true;
+        }
+        if (drill != Drill.PROMOTED && announced.contains(PROMOTED)) {
+            RestoreDrillGuard.unmark(device);
+            createWitness(device);
+            drill = Drill.PROMOTED;
+        } else if (drill == Drill.NONE && announced.contains(RUNNING)) {
+            RestoreDrillGuard.mark(device); // first, or a crash would look like a promotion
+            createWitness(device);
+            drill = Drill.RUNNING;
+        }
+    }
+
+    /**
+     * Removes the marks of an empty node, which must not spread to the cluster that the node joins.
+     */
+    void clear() throws IOException {
+        if (drill == Drill.NONE && !isAsItWas) {
+            return;
+        }
+        device.delete(WITNESS);
+        device.syncDirectory(""); // first, or a crash would look like a promotion
+        device.delete(AsItWasMark.PATH);
+        RestoreDrillGuard.unmark(device);
+        drill = Drill.NONE;
+        isAsItWas = false;
+    }
+
+    private static void createWitness(Device device) throws IOException {
+        if (!device.exists(WITNESS)) {
+            AtomicFile.write(device, WITNESS, new byte[0]);
+        }
+    }
+}

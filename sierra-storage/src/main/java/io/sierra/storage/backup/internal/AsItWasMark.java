@@ -1,0 +1,29 @@
+package io.sierra.storage.backup.internal;
+
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Device;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * Marks a store whose restore has undone the later erasures on purpose. The original's backup
+ * targets still hold these erasures, and would apply them to this store's backups.
+ */
+public final class AsItWasMark {
+    public static final String PATH = "as-it-was";
+
+    private AsItWasMark() {}
+
+    public static void create(Device store) throws IOException {
+        AtomicFile.write(store, PATH, new byte[0]);
+    }
+
+    public static boolean isIn(Device store) throws IOException {
+        return store.exists(PATH);
+    }
+
+    public static boolean isIn(Path directory) {
+        return Files.exists(directory.resolve(PATH));
+    }
+}
