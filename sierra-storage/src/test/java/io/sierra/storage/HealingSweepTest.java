@@ -122,7 +122,7 @@ final class HealingSweepTest {
     private void check(String place, int segment, boolean isOpen, Corruption corruption)
             throws IOException {
         for (boolean isRunning : List.of(true, false)) {
-            if (random.nextInt(TestScale.choose(12, 1)) > 0) {
+            if (random.nextInt(TestScale.choose(12, 4, 1)) > 0) {
                 continue;
             }
             try (HealingNode node = cluster.follower.copy()) {
