@@ -82,7 +82,8 @@ final class ReplicaLossRepairTest {
     void anyCorruption_revivesNoReplacedEntry(String history) throws IOException {
         MemoryDevice intact = replicaAfter(history);
         int stride = TestScale.choose(11, 4, 1);
-for (int n : IntStream.range(1, 243).filter(i -> (i - 1) % stride == 0 || i == 242).toArray()) {
+        for (int n :
+                IntStream.range(1, 243).filter(i -> (i - 1) % stride == 0 || i == 242).toArray()) {
             String mask =
                     Integer.toString(243 + n, 3)
                             .substring(1)

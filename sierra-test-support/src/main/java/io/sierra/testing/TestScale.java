@@ -16,10 +16,13 @@ public final class TestScale {
         return isFull() ? full : reduced;
     }
 
-/** Chooses the size of a test whose exhaustive form is too slow for the system tier, and runs in {@code bin/soak}. */
-public static <T> T choose(T reduced, T full, T exhaustive) {
-return Boolean.getBoolean("sierra.exhaustive") ? exhaustive : choose(reduced, full);
-}
+    /**
+     * Chooses the size of a test whose exhaustive form is too slow for the system tier, and runs in
+     * {@code bin/soak}.
+     */
+    public static <T> T choose(T reduced, T full, T exhaustive) {
+        return Boolean.getBoolean("sierra.exhaustive") ? exhaustive : choose(reduced, full);
+    }
 
     /**
      * Returns the cases that an exhaustive test runs: all of them at full scale, otherwise one in
