@@ -20,6 +20,7 @@ import io.sierra.client.internal.subscription.EndPositionsCache;
 import io.sierra.client.internal.subscription.SubscriptionTask;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.internal.SnapshotStreams;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -176,7 +177,7 @@ public final class SierraClient implements AutoCloseable {
         Erased erased = eraser.erase(stream, firstVersion, last);
         if (SnapshotStore.supports(stream)) {
             // The server omits the snapshots for a partial range, and before release 0.8.0.
-            var unused = eraser.erase(stream + SnapshotStore.SUFFIX, 0, Long.MAX_VALUE);
+            var unused = eraser.erase(SnapshotStreams.of(stream), 0, Long.MAX_VALUE);
         }
         return erased;
     }
@@ -188,7 +189,7 @@ public final class SierraClient implements AutoCloseable {
     public boolean isErasedFromFiles(String stream) {
         return StreamEraser.isDone(dispatcher, stream)
                 && (!SnapshotStore.supports(stream)
-                        || StreamEraser.isDone(dispatcher, stream + SnapshotStore.SUFFIX));
+                        || StreamEraser.isDone(dispatcher, SnapshotStreams.of(stream)));
     }
 
     /**

@@ -5,6 +5,7 @@ import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SnapshotStreams;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
@@ -321,7 +322,7 @@ class MemoryStore {
             return earlier;
         }
         MemoryTombstone erasure = eraseRange(stream, key, firstVersion, lastVersion, id);
-        String snapshots = stream + "~";
+        String snapshots = SnapshotStreams.of(stream);
         if (erasure != null
                 && firstVersion == 0
                 && lastVersion == Long.MAX_VALUE
@@ -413,7 +414,7 @@ class MemoryStore {
         long end = Math.min(beforeVersion, log.end() - (hasCheckpoints ? 1 : 0));
         List<MemoryEvent> events =
                 log.events().stream().filter(event -> event.version() < end).toList();
-        List<MemoryEvent> snapshots = isAll ? stream(stream + "~", key) : List.of();
+        List<MemoryEvent> snapshots = isAll ? stream(SnapshotStreams.of(stream), key) : List.of();
         if (isAll) {
             deadlines.remove(new StreamKey(stream, key));
         }
@@ -517,7 +518,7 @@ class MemoryStore {
                 .filter(erasure ->
                         stream == null
                                 || erasure.stream().equals(stream)
-                                || erasure.stream().equals(stream + "~"))
+                                || erasure.stream().equals(SnapshotStreams.of(stream)))
                 .filter(erasure -> erasure.tombstone().timestampMillis() > end)
                 .count();
     }
@@ -528,7 +529,7 @@ class MemoryStore {
         return IntStream.range(0, partitions.size())
                 .mapToObj(id -> keys.getOrDefault(new PartitionScoped<>(id, stream), defaultKey))
                 .distinct()
-                .flatMap(key -> stream(stream + "~", key).stream())
+                .flatMap(key -> stream(SnapshotStreams.of(stream), key).stream())
                 .anyMatch(snapshot -> snapshot.formerName() == null);
     }
 

@@ -44,6 +44,7 @@ public enum SystemStreamKind {
     public static final String GROUP_PREFIX = "$group-";
     public static final String PENDING_PREFIX = "$pending-";
     public static final String DEADLINE_PREFIX = "$deadline-";
+    public static final String REASON_PREFIX = DEADLINE_PREFIX + "$reason-";
 
     private static final SystemStreamKind[] KINDS = values();
     private static final Pattern DEADLINE_METADATA = Pattern.compile("\\{\"stream_version\":\\d+}");
@@ -141,6 +142,11 @@ public enum SystemStreamKind {
     public static @Nullable SystemStreamKind ofReserved(String stream) {
         SystemStreamKind kind = of(stream);
         return kind == DEADLINE ? null : kind;
+    }
+
+    /** Returns true if the id alone proves a system stream, including one of rejection reasons. */
+    public static boolean isReserved(String stream) {
+        return ofReserved(stream) != null || stream.startsWith(REASON_PREFIX);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.sierra.storage.erase;
 
+import io.sierra.protocol.internal.SnapshotStreams;
 import java.util.List;
 
 /**
@@ -8,7 +9,7 @@ import java.util.List;
  */
 public sealed interface Expiry {
     /** Suffix that turns a stream's name into the name of its snapshot stream. */
-    String SNAPSHOTS_SUFFIX = "~";
+    String SNAPSHOTS_SUFFIX = SnapshotStreams.SUFFIX;
 
     /**
      * Expiry of the oldest events of one stream.

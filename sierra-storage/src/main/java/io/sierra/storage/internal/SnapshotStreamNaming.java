@@ -1,8 +1,8 @@
 package io.sierra.storage.internal;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SnapshotStreams;
 import io.sierra.protocol.internal.SystemStreamKind;
-import io.sierra.storage.erase.Expiry;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +28,7 @@ public final class SnapshotStreamNaming {
     /** Returns the snapshot stream of a stream, or null if its name would be too long. */
     public static @Nullable StreamId of(StreamId stream) {
         return stream.lengthBytes() < StreamId.MAX_LENGTH_BYTES
-                ? StreamId.of(stream + Expiry.SNAPSHOTS_SUFFIX)
+                ? StreamId.of(SnapshotStreams.of(stream.toString()))
                 : null;
     }
 
@@ -45,7 +45,7 @@ public final class SnapshotStreamNaming {
     /** Returns the stream whose snapshots have this name, or null for any other name. */
     public static @Nullable StreamId baseOf(StreamId snapshots) {
         String name = snapshots.toString();
-        return name.length() > 1 && name.endsWith(Expiry.SNAPSHOTS_SUFFIX)
+        return SnapshotStreams.isSnapshotStream(name)
                 ? StreamId.of(name.substring(0, name.length() - 1))
                 : null;
     }

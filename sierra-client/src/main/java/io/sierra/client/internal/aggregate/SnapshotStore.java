@@ -10,6 +10,7 @@ import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.internal.request.StreamGeneration;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SnapshotStreams;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.lang.System.Logger.Level;
 import java.util.Collection;
@@ -31,7 +32,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SnapshotStore<S> {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
-    public static final String SUFFIX = "~";
     private static final int WRITE_CHAINS = 16;
 
     /** How many snapshots are searched if the events could be replayed instead. */
@@ -84,7 +84,7 @@ public final class SnapshotStore<S> {
 
     /** Returns true if the stream id is short enough to take the snapshot suffix. */
     public static boolean supports(String stream) {
-        return Utf8.bytes(stream + SUFFIX).length <= StreamId.MAX_LENGTH_BYTES;
+        return Utf8.bytes(SnapshotStreams.of(stream)).length <= StreamId.MAX_LENGTH_BYTES;
     }
 
     /** Returns the newest snapshot of this kind of state, or null. */

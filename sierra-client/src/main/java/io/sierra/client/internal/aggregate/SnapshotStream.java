@@ -13,6 +13,7 @@ import io.sierra.client.internal.request.StreamEraser;
 import io.sierra.client.internal.request.StreamGeneration;
 import io.sierra.client.internal.request.StreamTrimmer;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.internal.SnapshotStreams;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -23,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The snapshots of one aggregate, which handlers with different kinds of state may share. */
 final class SnapshotStream {
-    private static final String NAME = "Snapshot";
 
     /** The number of old snapshots that are trimmed at once. */
     private static final int TRIM_BATCH = 8;
@@ -40,7 +40,7 @@ final class SnapshotStream {
             Function<ScanTarget, EventQuery<RawEvent>> rawQuery,
             String aggregate) {
         this.dispatcher = dispatcher;
-        this.id = aggregate + SnapshotStore.SUFFIX;
+        this.id = SnapshotStreams.of(aggregate);
         this.key = AppendRequest.keyOf(aggregate);
         this.query = rawQuery.apply(ScanTarget.ofStream(id, key));
     }
@@ -88,7 +88,7 @@ final class SnapshotStream {
         AppendRequest append = new AppendRequest(key, /* sendsKey= */ true, /* command= */ null);
         append.add(
                 id,
-                NAME,
+                SnapshotStreams.EVENT_NAME,
                 expected,
                 payload,
                 Utf8.bytes(MetadataJsonCodec.write(metadata.entries())));

@@ -4,8 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.client.internal.codec.MetadataJsonCodec;
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.internal.SnapshotStreams;
 import io.sierra.protocol.internal.StreamPrefixes;
 import io.sierra.protocol.internal.SystemStreamKind;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -21,12 +24,13 @@ import org.jspecify.annotations.Nullable;
  * tombstone has no event names, so only the stream prefix decides whether it matters. The
  * subscription's thread owns this class.
  */
-final class ExpiryDetector {
+public final class ExpiryDetector {
     /** The most tombstones that are kept apart. Further ones are merged. */
     private static final int MAX_AHEAD = 1_000;
 
     private final Tombstones tombstones;
     private final StreamPrefixes prefixes;
+    private final boolean selectsSnapshotStreams;
 
     /** The expired ranges that the subscription has not reached, by their first sequence. */
     private final NavigableMap<Long, Expiry> ahead = new TreeMap<>();
@@ -43,22 +47,31 @@ final class ExpiryDetector {
      * @param events the least number of events
      * @param streams the streams, for messages
      */
-    record Expiry(long last, long events, String streams) {
+    public record Expiry(long last, long events, String streams) {
         Expiry plus(Expiry other) {
             return new Expiry(Math.max(last, other.last), events + other.events, streams);
         }
     }
 
     /** The tombstones of the partition. */
-    interface Tombstones {
+    public interface Tombstones {
         /** Visits the tombstones from a sequence on. */
         void scan(long start, Consumer<StoredEvent> visitor)
                 throws InterruptedException, ExecutionException, TimeoutException;
     }
 
     ExpiryDetector(Tombstones tombstones, StreamPrefixes prefixes, long start) {
+        this(tombstones, prefixes, /* selectsSnapshotStreams= */ false, start);
+    }
+
+    public ExpiryDetector(
+            Tombstones tombstones,
+            StreamPrefixes prefixes,
+            boolean selectsSnapshotStreams,
+            long start) {
         this.tombstones = tombstones;
         this.prefixes = prefixes;
+        this.selectsSnapshotStreams = selectsSnapshotStreams;
         this.unread = start;
     }
 
@@ -67,7 +80,7 @@ final class ExpiryDetector {
      *
      * @param position the first unpassed sequence
      */
-    void refresh(long position, long batch)
+    public void refresh(long position, long batch)
             throws InterruptedException, ExecutionException, TimeoutException {
         if (batch == readBatch) {
             return;
@@ -121,8 +134,8 @@ final class ExpiryDetector {
      */
     private boolean isSelected(String stream) {
         return prefixes.match(stream)
-                && SystemStreamKind.ofReserved(stream) == null
-                && !stream.endsWith("~");
+                && !SystemStreamKind.isReserved(stream)
+                && (selectsSnapshotStreams || !SnapshotStreams.isSnapshotStream(stream));
     }
 
     /**
@@ -148,11 +161,16 @@ final class ExpiryDetector {
 
     /** Returns the expired events that skipping from {@code start} to before {@code end} misses. */
     @Nullable Expiry skip(long start, long end) {
-        Expiry missed = null;
+        return skipEach(start, end).stream().reduce(Expiry::plus).orElse(null);
+    }
+
+    /** Like {@link #skip}, but keeps the tombstones apart. */
+    public List<Expiry> skipEach(long start, long end) {
+        List<Expiry> missed = new ArrayList<>();
         while (!ahead.isEmpty() && ahead.firstKey() < end) {
             Expiry next = ahead.pollFirstEntry().getValue();
             if (next.last() >= start) {
-                missed = missed == null ? next : missed.plus(next);
+                missed.add(next);
             }
         }
         return missed;

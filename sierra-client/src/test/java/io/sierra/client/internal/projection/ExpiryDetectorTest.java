@@ -98,4 +98,9 @@ class ExpiryDetectorTest {
             assertThat(detector(prefix, "PrefixExpired", json).skip(0, 30)).isNull();
         }
     }
+
+    @Test
+    void trimOfRejectionReasons_isIgnored() throws Exception {
+        assertThat(trimOf("$deadline-$reason-a").skip(0, 100)).isNull();
+    }
 }

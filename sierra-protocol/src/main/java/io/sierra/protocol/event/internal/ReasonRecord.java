@@ -6,6 +6,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SystemStreamKind;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param streamVersion the version of the rejected event
  */
 public record ReasonRecord(long streamVersion, String text) {
-    public static final String PREFIX = Deadline.PREFIX + "$reason-";
+    public static final String PREFIX = SystemStreamKind.REASON_PREFIX;
 
     /** Keeps a consumer's text from being parsed as a deadline. */
     private static final String PAYLOAD_START = "reason:";

@@ -64,6 +64,23 @@ final class FilteredExportTest {
     }
 
     @Test
+    void tildeStreamWithOtherEvents_isReportedOrIncluded() throws IOException {
+        server.call("EAPPEND", "cart~", "Snapshot", "text");
+        server.call("EAPPEND", "file~", "Uploaded", "text");
+        server.call("EAPPEND", "~", "Other", "text");
+
+        assertThat(exportWithoutServerFilters("--events-only").err())
+                .contains("file~", "--tilde-streams")
+                .doesNotContain("cart~");
+        assertThat(exportWithoutServerFilters("--events-only --name=Other").err())
+                .doesNotContain("file~");
+        assertThat(export("--contains=text")).singleElement().asString().contains("Other");
+        assertThat(export("--contains=text --tilde-streams"))
+                .hasSize(2)
+                .noneMatch(line -> line.contains("Snapshot"));
+    }
+
+    @Test
     void contains_rejectedByTheServer_failsWithoutAFile() throws IOException {
         server.append("a", "other", 1);
 

@@ -3,6 +3,7 @@ package io.sierra.server.cli.transfer.internal.exports;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.tool.JsonText;
 import io.sierra.server.cli.tool.Progress;
@@ -117,6 +118,7 @@ public final class ExportCommand extends RemoteCommand {
                                         + " --users to include them%n",
                                 filter.skippedUserEvents());
             }
+            filter.skippedTildeStreams().report(err());
             return 0;
         } catch (RespValue.RefusedException e) {
             throw new CommandFailedException("the server returned an error: " + e.getMessage(), e);
@@ -192,7 +194,7 @@ public final class ExportCommand extends RemoteCommand {
     private @Nullable ExportScanSpec snapshotsOf(StreamId base, ReconnectingClient link)
             throws IOException {
         StreamId snapshots = SnapshotStreamNaming.of(base);
-        if (snapshots == null || base.toString().startsWith("$")) {
+        if (snapshots == null || SystemStreamKind.of(base.toString()) != null) {
             return null;
         }
         ExportScanSpec scan =

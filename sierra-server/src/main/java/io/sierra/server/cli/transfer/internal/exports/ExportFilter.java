@@ -1,10 +1,10 @@
 package io.sierra.server.cli.transfer.internal.exports;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.internal.SnapshotStreams;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.internal.SystemStreamKind.Reader;
 import io.sierra.server.cli.transfer.internal.format.TimestampParser;
-import io.sierra.server.cli.transfer.internal.remote.StreamRef;
 import io.sierra.storage.erase.Erasure;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +61,14 @@ final class ExportFilter {
                             + " with deadlines.")
     private boolean isForApplicationEvents;
 
+    @Option(
+            names = "--tilde-streams",
+            description =
+                    "With --events-only or --contains, also export the streams whose id ends with"
+                            + " a tilde, except for their events named Snapshot.")
+    private boolean withTildeStreams;
+
+    private final SkippedTildeStreams skippedTildeStreams = new SkippedTildeStreams();
     private long skippedUserEvents;
     private boolean hasStreamOption;
 
@@ -105,17 +113,16 @@ final class ExportFilter {
 
     /** Checks every option but {@code --contains}, which the server applies. */
     boolean matches(RespValue.Dictionary event) throws IOException {
-        if (isForApplicationEvents()
-                && (!StreamRef.hasApplicationEvents(event.text("stream_id"))
-                        || event.text("event_name").equals(Erasure.ERASED_NAME))) {
-            return false;
-        }
         long timestampMillis = event.number("timestamp");
         boolean isMatch =
                 firstMillis <= timestampMillis
                         && timestampMillis < endMillis
                         && (name == null || name.equals(event.text("event_name")))
                         && event.text("stream_id").startsWith(prefix);
+        if (isForApplicationEvents()) {
+            return isMatch
+                    && acceptApplicationEvent(event.text("stream_id"), event.text("event_name"));
+        }
         SystemStreamKind kind = SystemStreamKind.ofReserved(event.text("stream_id"));
         // DeadlineExporter has already separated the records from an application's events.
         if (!isMatch || !Reader.EXPORT.omits(kind)) {
@@ -126,6 +133,24 @@ final class ExportFilter {
             return withUsers;
         }
         return hasStreamOption || Reader.EXPORT.omits(prefix);
+    }
+
+    /** Returns true for an application's event, and records the skipped streams to report. */
+    private boolean acceptApplicationEvent(String stream, String eventName) {
+        if (SystemStreamKind.of(stream) != null
+                || eventName.equals(Erasure.ERASED_NAME)
+                || SnapshotStreams.isSnapshot(stream, eventName)) {
+            return false;
+        }
+        if (SnapshotStreams.isSnapshotStream(stream) && !withTildeStreams) {
+            skippedTildeStreams.addEventOf(stream);
+            return false;
+        }
+        return true;
+    }
+
+    SkippedTildeStreams skippedTildeStreams() {
+        return skippedTildeStreams;
     }
 
     /** Returns the number of matching {@code $users} events that were omitted. */

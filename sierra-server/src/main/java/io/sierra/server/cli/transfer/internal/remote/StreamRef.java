@@ -4,9 +4,9 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SnapshotStreams;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.text.internal.ControlCharacters;
-import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.internal.SnapshotStreamNaming;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ public record StreamRef(String name, @Nullable UUID partitionKey) {
 
     /** Returns true if the name is that of an application's snapshot stream. */
     public static boolean isSnapshotStream(String name) {
-        return name.endsWith(Expiry.SNAPSHOTS_SUFFIX) && !name.startsWith("$");
+        return SnapshotStreams.isSnapshotStream(name) && SystemStreamKind.of(name) == null;
     }
 
     /** Returns true unless the name is that of a system stream or a snapshot stream. */
