@@ -161,6 +161,7 @@ nav:
       - reference/protocol.md
       - reference/feed.md
       - reference/consumer-groups.md
+      - reference/kafka.md
       - reference/java-client.md
       - reference/spring-configuration.md
       - reference/redis-compatibility.md

@@ -12,7 +12,8 @@ import org.apache.kafka.common.config.ConfigValue;
 
 /** Checks proposed settings, first on their own and then against the store. */
 final class ConfigValidator {
-    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    /** Allows for the first TLS handshake and login, which take seconds on a busy machine. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private ConfigValidator() {}
 
@@ -21,7 +22,9 @@ final class ConfigValidator {
                 new HashMap<>(SourceConfig.definition().validateAll(settings));
         if (values.values().stream().allMatch(value -> value.errorMessages().isEmpty())) {
             try {
-                probe(new SourceConfig(settings));
+                SourceConfig config = new SourceConfig(settings);
+                ValueConverterCheck.validate(config);
+                probe(config);
             } catch (InvalidSettingException e) {
                 values.computeIfAbsent(e.setting(), ConfigValue::new)
                         .addErrorMessage(e.getMessage());

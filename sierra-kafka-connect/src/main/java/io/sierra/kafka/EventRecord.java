@@ -22,7 +22,7 @@ final class EventRecord extends SourceRecord {
 
     EventRecord(FeedEvent event, Map<String, ?> offset, String topic, String key) {
         super(
-                SourceOffsets.partition(event.partition()),
+                StoredOffset.keyOf(event.partition()),
                 offset,
                 topic,
                 Schema.STRING_SCHEMA,

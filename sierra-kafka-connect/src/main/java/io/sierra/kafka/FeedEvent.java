@@ -1,11 +1,17 @@
 package io.sierra.kafka;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.client.internal.codec.MetadataJsonCodec;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.internal.EventHash;
+import io.sierra.protocol.internal.SystemStreamKind;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** An event with the fields that the connector publishes. */
 record FeedEvent(
@@ -59,6 +65,29 @@ record FeedEvent(
     /** Also returns true for the empty event that an import stores in place of an erased event. */
     boolean isErased() {
         return name.equals(StoredEvent.ERASED_NAME) && payload.length == 0;
+    }
+
+    /** Returns null for an application's event. */
+    @Nullable SystemStreamKind systemKind() {
+        return SystemStreamKind.ofEvent(stream, name, metadata, isErased());
+    }
+
+    /** Parses the payload of a tombstone. */
+    Map<String, String> payloadFields() {
+        return MetadataJsonCodec.read(new String(payload, UTF_8));
+    }
+
+    StoredEvent toStoredEvent() {
+        return new StoredEvent(
+                UUID.fromString(id),
+                partition,
+                sequence,
+                version,
+                timestampMillis,
+                stream,
+                name,
+                metadata,
+                payload);
     }
 
     int hash() {

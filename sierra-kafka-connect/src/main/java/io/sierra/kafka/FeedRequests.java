@@ -2,6 +2,7 @@ package io.sierra.kafka;
 
 import io.sierra.client.SierraClient;
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.internal.FeedToken;
 import io.sierra.protocol.internal.SystemStreamKind;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,6 +12,9 @@ import java.util.concurrent.CompletableFuture;
 final class FeedRequests {
     /** Each page is a Kafka transaction, so large pages are faster. The server limits the bytes. */
     private static final int PAGE_EVENTS = 5_000;
+
+    /** Shorter than the silence after which the client checks a node's health. */
+    private static final int BLOCK_MILLIS = 500;
 
     private final SierraClient client;
     private final SourceConfig config;
@@ -31,17 +35,21 @@ final class FeedRequests {
                 || !config.getList(SourceConfig.STREAM_PREFIXES).isEmpty()) {
             return CompletableFuture.completedFuture(new RespValue.Null());
         }
-        return client.command(
-                "EFEED",
-                "FROM",
-                "LATEST",
-                "STREAMPREFIX",
-                SystemStreamKind.ERASED.id(),
-                "ERASURES");
+        return requireAccess(SystemStreamKind.ERASED.id());
     }
 
-    CompletableFuture<FeedPage> after(String token) {
-        return send("AFTER", token, "NAME", config.consumerName(), "COUNT", PAGE_EVENTS);
+    /** Fails with {@code NOPERM} unless the user can read all streams with a prefix. */
+    CompletableFuture<RespValue> requireAccess(String prefix) {
+        return client.command("EFEED", "FROM", "LATEST", "STREAMPREFIX", prefix, "ERASURES");
+    }
+
+    CompletableFuture<FeedPage> after(FeedToken token, boolean blocks) {
+        List<Object> options = new ArrayList<>(List.of("AFTER", token.encode()));
+        options.addAll(List.of("NAME", config.consumerName(), "COUNT", PAGE_EVENTS));
+        if (blocks) {
+            options.addAll(List.of("BLOCK", BLOCK_MILLIS));
+        }
+        return send(options.toArray());
     }
 
     private CompletableFuture<FeedPage> send(Object... options) {

@@ -1,63 +1,81 @@
 package io.sierra.kafka;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import io.sierra.client.internal.aggregate.SnapshotStore;
-import io.sierra.client.internal.codec.MetadataJsonCodec;
-import io.sierra.protocol.internal.StreamPrefixes;
+import io.sierra.protocol.internal.SnapshotStreams;
 import io.sierra.protocol.internal.SystemStreamKind;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
-/** Decides which events are published, and with which topic and key. */
+/** Decides which events are published, and with which topic and key. Not thread-safe. */
 final class RecordMapper {
     private final String topic;
     private final String deletionsTopic;
-    private final StreamPrefixes prefixes;
-    private final List<String> names;
+    private final SourceFilter filter;
+    private final TildeStreamReporter tildeStreams;
 
-    RecordMapper(SourceConfig config) {
+    RecordMapper(SourceConfig config, Warnings warnings) {
         topic = config.getString(SourceConfig.TOPIC);
         deletionsTopic = config.getString(SourceConfig.DELETIONS_TOPIC);
-        names = config.getList(SourceConfig.EVENT_NAMES);
-        prefixes = new StreamPrefixes(config.getList(SourceConfig.STREAM_PREFIXES));
+        filter = config.filter();
+        tildeStreams = new TildeStreamReporter(warnings);
     }
 
-    /** Returns the records of the events to publish, and advances the offsets past these events. */
-    List<EventRecord> map(List<FeedEvent> events, SourceOffsets offsets) {
+    /** Returns the records of the events to publish, and advances the offsets past the page. */
+    List<EventRecord> map(FeedPage page, SourceOffsets offsets) {
+        List<FeedEvent> events = select(page.events());
+        List<Map<String, ?>> eventOffsets = offsets.advance(events, page.token());
         List<EventRecord> records = new ArrayList<>(events.size());
-        for (FeedEvent event : events) {
-            SystemStreamKind kind =
-                    SystemStreamKind.ofEvent(
-                            event.stream(), event.name(), event.metadata(), event.isErased());
-            if (kind == null && isPublished(event)) {
-                records.add(new EventRecord(event, offsets.advance(event), topic, event.stream()));
-            } else if (kind == SystemStreamKind.ERASED && !deletionsTopic.isEmpty()) {
-                String stream =
-                        MetadataJsonCodec.read(new String(event.payload(), UTF_8)).get("stream");
-                if (stream != null && isSelectedStream(stream)) {
-                    records.add(
-                            new EventRecord(event, offsets.advance(event), deletionsTopic, stream));
-                }
-            }
+        for (int i = 0; i < events.size(); i++) {
+            records.add(recordOf(events.get(i), eventOffsets.get(i)));
         }
         return records;
     }
 
-    /** Checks the name again, because the request may also select the names of tombstones. */
-    private boolean isPublished(FeedEvent event) {
-        return !event.isErased()
-                && !isSnapshotStream(event.stream())
-                && (names.isEmpty() || names.contains(event.name()));
+    private List<FeedEvent> select(List<FeedEvent> events) {
+        List<FeedEvent> selected = new ArrayList<>(events.size());
+        for (FeedEvent event : events) {
+            if (isSelectedEvent(event) && isSkippedTildeStream(event.stream())) {
+                tildeStreams.onSkipped(event);
+            } else if (isSelectedEvent(event) || isSelectedTombstone(event)) {
+                selected.add(event);
+            }
+        }
+        return selected;
     }
 
-    private boolean isSelectedStream(String stream) {
-        return prefixes.match(stream)
+    private EventRecord recordOf(FeedEvent event, Map<String, ?> offset) {
+        return event.systemKind() == null
+                ? new EventRecord(event, offset, topic, event.stream())
+                : new EventRecord(event, offset, deletionsTopic, deletedStreamOf(event));
+    }
+
+    /**
+     * Checks the name, because the request cannot exclude names, and may add those of tombstones.
+     */
+    private boolean isSelectedEvent(FeedEvent event) {
+        return event.systemKind() == null
+                && !event.isErased()
+                && !SnapshotStreams.isSnapshot(event.stream(), event.name())
+                && filter.selectsName(event.name());
+    }
+
+    private boolean isSelectedTombstone(FeedEvent event) {
+        if (!filter.hasDeletions() || event.systemKind() != SystemStreamKind.ERASED) {
+            return false;
+        }
+        String stream = deletedStreamOf(event);
+        return !stream.isEmpty()
+                && filter.prefixes().match(stream)
                 && SystemStreamKind.of(stream) == null
-                && !isSnapshotStream(stream);
+                && !isSkippedTildeStream(stream);
     }
 
-    private static boolean isSnapshotStream(String stream) {
-        return stream.length() > 1 && stream.endsWith(SnapshotStore.SUFFIX);
+    private boolean isSkippedTildeStream(String stream) {
+        return !filter.hasTildeStreams() && SnapshotStreams.isSnapshotStream(stream);
+    }
+
+    /** Returns the empty string for the tombstone of a prefix. */
+    private static String deletedStreamOf(FeedEvent tombstone) {
+        return tombstone.payloadFields().getOrDefault("stream", "");
     }
 }

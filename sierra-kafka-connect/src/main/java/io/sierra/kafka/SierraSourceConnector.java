@@ -56,7 +56,11 @@ public final class SierraSourceConnector extends SourceConnector {
     @Override
     public boolean alterOffsets(
             Map<String, String> current, Map<Map<String, ?>, Map<String, ?>> offsets) {
-        offsets.forEach(SourceOffsets::validate);
+        offsets.forEach((partition, offset) -> {
+            if (offset != null) { // null resets the partition
+                var unused = StoredOffset.parse(partition, offset);
+            }
+        });
         return true;
     }
 

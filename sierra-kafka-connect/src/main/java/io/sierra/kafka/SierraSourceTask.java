@@ -12,9 +12,13 @@ import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.source.SourceTask;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Hands the feed's records to Kafka Connect, within limits on their size and total memory. */
 public final class SierraSourceTask extends SourceTask {
+    private static final Logger LOG = LoggerFactory.getLogger(SierraSourceTask.class);
+
     /** The producer's buffer limits only serialized bytes, a small part of what Connect retains. */
     private static final long MAX_UNACKNOWLEDGED_BYTES = 32 << 20;
 
@@ -38,7 +42,9 @@ public final class SierraSourceTask extends SourceTask {
         SourceConfig config = new SourceConfig(settings);
         taskThread = Thread.currentThread();
         maxRecordBytes = config.maxRecordBytes();
-        poller = new FeedPoller(config, context.offsetStorageReader());
+        Warnings warnings = message -> LOG.warn("Connector '{}': {}", config.name(), message);
+        ValueConverterCheck.warn(config, warnings);
+        poller = new FeedPoller(config, context.offsetStorageReader(), warnings);
     }
 
     @Override
@@ -57,7 +63,11 @@ public final class SierraSourceTask extends SourceTask {
             batch.add(record);
         }
         if (batch.isEmpty() && !unsent.isEmpty()) {
-            throw tooLarge(unsent.element());
+            // The offset in the error would also skip any earlier record that Kafka lacks.
+            if (unacknowledgedBytes.get() <= 0) {
+                throw tooLarge(unsent.element());
+            }
+            Thread.sleep(BACKPRESSURE_MILLIS);
         }
         return batch;
     }
@@ -65,14 +75,15 @@ public final class SierraSourceTask extends SourceTask {
     /** The producer would also reject the record, but without naming the event. */
     private ConnectException tooLarge(EventRecord record) {
         return new ConnectException(
-                "Cannot publish %s: its record has up to %d bytes, but the limit is %d. Raise max.message.bytes of the topic '%s' and the connector's %s (and %s, if set), or erase the event. Then restart the task."
+                "Cannot publish %s: its record has up to %d bytes, but the limit is %d. Raise max.message.bytes of the topic '%s' and the connector's %s (and %s, if set), or erase the event. Then restart the task. To skip only this event instead, stop the connector (PUT /connectors/NAME/stop), send the following body to PATCH /connectors/NAME/offsets, and resume the connector (PUT /connectors/NAME/resume): %s"
                         .formatted(
                                 record,
                                 record.sizeBytes(),
                                 maxRecordBytes,
                                 record.topic(),
                                 SourceConfig.MAX_REQUEST_SIZE,
-                                SourceConfig.MAX_RECORD_BYTES));
+                                SourceConfig.MAX_RECORD_BYTES,
+                                StoredOffset.requestToSkip(record)));
     }
 
     /** Connect passes the original record, also if a transformation has changed or dropped it. */

@@ -23,6 +23,10 @@ final class SourceConfig extends AbstractConfig {
     static final String PASSWORD = "sierra.password";
     static final String STREAM_PREFIXES = "sierra.stream.prefixes";
     static final String EVENT_NAMES = "sierra.event.names";
+    static final String EXCLUDED_EVENT_NAMES = "sierra.excluded.event.names";
+    static final String INCLUDE_TILDE_STREAMS = "sierra.include.tilde.streams";
+    static final String FILTER_VERSION = "sierra.filter.version";
+    static final String FAIL_ON_EXPIRED_EVENTS = "sierra.fail.on.expired.events";
     static final String TLS_ENABLED = "sierra.tls.enabled";
     static final String TLS_CA = "sierra.tls.ca.location";
     static final String TLS_KEYSTORE = "sierra.tls.keystore.location";
@@ -72,6 +76,11 @@ final class SourceConfig extends AbstractConfig {
                 getList(STREAM_PREFIXES).size() <= StreamPrefixes.MAX_COUNT,
                 STREAM_PREFIXES,
                 "must have at most " + StreamPrefixes.MAX_COUNT + " prefixes");
+        require(
+                getList(EVENT_NAMES).isEmpty()
+                        || !getList(EXCLUDED_EVENT_NAMES).containsAll(getList(EVENT_NAMES)),
+                EXCLUDED_EVENT_NAMES,
+                "must not exclude all of " + EVENT_NAMES);
         for (String file : List.of(TLS_CA, TLS_KEYSTORE)) {
             require(
                     getBoolean(TLS_ENABLED) || getString(file).isEmpty(),
@@ -118,6 +127,36 @@ final class SourceConfig extends AbstractConfig {
                         SourceConfig::checkList,
                         Importance.MEDIUM,
                         "Publishes only events with one of these names.")
+                .define(
+                        EXCLUDED_EVENT_NAMES,
+                        ConfigDef.Type.LIST,
+                        "",
+                        SourceConfig::checkList,
+                        Importance.MEDIUM,
+                        "Skips events with one of these names, such as RequestCompleted.")
+                .define(
+                        INCLUDE_TILDE_STREAMS,
+                        ConfigDef.Type.BOOLEAN,
+                        false,
+                        notNull,
+                        Importance.LOW,
+                        "Also publishes the streams whose id ends with ~, except for their events"
+                                + " named Snapshot.")
+                .define(
+                        FILTER_VERSION,
+                        ConfigDef.Type.INT,
+                        0,
+                        ConfigDef.Range.atLeast(0),
+                        Importance.LOW,
+                        "Raise this number to continue from the offsets with a wider filter.")
+                .define(
+                        FAIL_ON_EXPIRED_EVENTS,
+                        ConfigDef.Type.BOOLEAN,
+                        false,
+                        notNull,
+                        Importance.MEDIUM,
+                        "Fails the task, instead of warning, if events of the selected streams"
+                                + " expire before they are read.")
                 .define(
                         USERNAME,
                         ConfigDef.Type.STRING,
@@ -171,9 +210,23 @@ final class SourceConfig extends AbstractConfig {
                                 + ", or else 1 MiB.");
     }
 
+    SourceFilter filter() {
+        return new SourceFilter(
+                new StreamPrefixes(getList(STREAM_PREFIXES)),
+                getList(EVENT_NAMES),
+                getList(EXCLUDED_EVENT_NAMES),
+                getBoolean(INCLUDE_TILDE_STREAMS),
+                publishesDeletions(),
+                getInt(FILTER_VERSION));
+    }
+
+    String name() {
+        return connectSetting(NAME);
+    }
+
     /** Returns the name under which the store reports the connector's lag. */
     String consumerName() {
-        return "kafka-connect-" + connectSetting(NAME);
+        return "kafka-connect-" + name();
     }
 
     boolean publishesDeletions() {
@@ -189,7 +242,8 @@ final class SourceConfig extends AbstractConfig {
         return override.isEmpty() ? DEFAULT_MAX_REQUEST_SIZE : Integer.parseInt(override);
     }
 
-    private String connectSetting(String name) {
+    /** Returns a setting that Connect defines, or the empty string. */
+    String connectSetting(String name) {
         return Objects.toString(originals().get(name), "").trim();
     }
 

@@ -1,14 +1,13 @@
 package io.sierra.kafka;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.sierra.protocol.internal.FeedToken;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.connect.errors.ConnectException;
 import org.apache.kafka.connect.storage.OffsetStorageReader;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The position after the last record of each store partition. Connect can commit any prefix of a
@@ -20,91 +19,159 @@ final class SourceOffsets {
                 + " /connectors/NAME/stop), reset its offsets (DELETE /connectors/NAME/offsets),"
                 + " configure new topics, and resume it (PUT /connectors/NAME/resume).";
 
-    private static final String PARTITION = "partition";
-    private static final String NEXT_SEQUENCE = "next_sequence";
-    private static final String EVENT_HASH = "event_hash";
-    private static final String PARTITION_COUNT = "partition_count";
-
     /** Connect cannot list the offsets, which may be from a store with more partitions. */
     private static final int MIN_PARTITIONS_READ = 1_024;
 
-    private final FeedToken positions;
+    /** Limits the size of an offset, because workers keep all offsets in memory. */
+    private static final int MAX_PASSED_RANGES = 64;
 
-    private SourceOffsets(FeedToken positions) {
-        this.positions = positions;
+    private final String encodedFilter;
+    private final FeedToken published;
+
+    /** Unlike {@link #published}, this position also passes the events that are not published. */
+    private FeedToken passed;
+
+    private SourceOffsets(SourceFilter filter, FeedToken published) {
+        this.encodedFilter = filter.encode();
+        this.published = published;
+        this.passed = published.copy();
     }
 
     /**
-     * Reads the offsets that Connect has stored.
+     * Reads the offsets that Connect has stored, and checks them against the store and the filter.
      *
-     * @param token any token of the store for the connector's filter
+     * @param template any token of the store for the connector's filter
      */
-    static SourceOffsets load(OffsetStorageReader reader, String token) {
-        FeedToken template = FeedToken.decode(token.getBytes(UTF_8));
+    static SourceOffsets load(OffsetStorageReader reader, FeedToken template, SourceFilter filter) {
         int count = template.partitionCount();
-        FeedToken positions = FeedToken.atStart(template.filterHash(), count);
-        List<Map<String, Integer>> partitions =
-                IntStream.range(0, Math.max(count, MIN_PARTITIONS_READ))
-                        .mapToObj(SourceOffsets::partition)
+        List<StoredOffset> stored = readAll(reader, count);
+        FeedToken published = FeedToken.atStart(template.filterHash(), count);
+        for (StoredOffset offset : stored) {
+            requirePartitionCount(offset, count);
+            published.next()[offset.partition()] = offset.next();
+            published.hashes()[offset.partition()] = offset.hash();
+        }
+        SourceOffsets offsets = new SourceOffsets(admit(filter, stored), published);
+        for (StoredOffset offset : stored) {
+            SourceFilter recorded = offset.filter();
+            if (recorded != null && filter.settingsWiderThan(recorded).isEmpty()) {
+                offset.passed().forEach(offsets::resumeAfter);
+            }
+        }
+        return offsets;
+    }
+
+    private static List<StoredOffset> readAll(OffsetStorageReader reader, int partitionCount) {
+        List<Map<String, Integer>> keys =
+                IntStream.range(0, Math.max(partitionCount, MIN_PARTITIONS_READ))
+                        .mapToObj(StoredOffset::keyOf)
                         .toList();
-        Map<Map<String, Integer>, Map<String, Object>> stored = reader.offsets(partitions);
-        for (int id = 0; id < partitions.size(); id++) {
-            Map<String, Object> offset = stored.get(partitions.get(id));
-            if (offset == null) {
-                continue;
+        Map<Map<String, Integer>, Map<String, Object>> found = reader.offsets(keys);
+        List<StoredOffset> offsets = new ArrayList<>();
+        for (Map<String, Integer> key : keys) {
+            Map<String, Object> offset = found.get(key);
+            if (offset != null) {
+                offsets.add(StoredOffset.parse(key, offset));
             }
-            long storedCount = number(offset, PARTITION_COUNT);
-            if (storedCount != count) {
-                throw new ConnectException(
-                        "The connector's offsets are for a store with %d partitions, but this store has %d. Check %s. %s"
-                                .formatted(
-                                        storedCount, count, SourceConfig.ADDRESSES, RESET_REMEDY));
-            }
-            positions.next()[id] = number(offset, NEXT_SEQUENCE);
-            positions.hashes()[id] = (int) number(offset, EVENT_HASH);
         }
-        return new SourceOffsets(positions);
+        return offsets;
     }
 
-    /** Checks an offset that an operator has submitted. Null resets the partition. */
-    static void validate(Map<String, ?> partition, @Nullable Map<String, ?> offset) {
-        if (offset == null) {
-            return;
-        }
-        long id = number(partition, PARTITION);
-        long hash = number(offset, EVENT_HASH);
-        if (partition.size() != 1
-                || id < 0
-                || id >= number(offset, PARTITION_COUNT)
-                || number(offset, NEXT_SEQUENCE) < 0
-                || hash != (int) hash) {
+    private static void requirePartitionCount(StoredOffset offset, int count) {
+        if (offset.partitionCount() != count) {
             throw new ConnectException(
-                    "The offset " + offset + " of " + partition + " is out of range");
+                    "The connector's offsets are for a store with %d partitions, but this store has %d. Check %s. %s"
+                            .formatted(
+                                    offset.partitionCount(),
+                                    count,
+                                    SourceConfig.ADDRESSES,
+                                    RESET_REMEDY));
         }
     }
 
-    static Map<String, Integer> partition(int id) {
-        return Map.of(PARTITION, id);
-    }
-
-    /** Moves past an event that becomes a record, and returns the record's offset. */
-    Map<String, ?> advance(FeedEvent event) {
-        long next = event.sequence() + 1;
-        int hash = event.hash();
-        positions.next()[event.partition()] = next;
-        positions.hashes()[event.partition()] = hash;
-        return Map.of(
-                NEXT_SEQUENCE, next, EVENT_HASH, hash, PARTITION_COUNT, positions.partitionCount());
-    }
-
-    String token() {
-        return positions.encode();
-    }
-
-    private static long number(Map<String, ?> fields, String name) {
-        if (fields.get(name) instanceof Number number) {
-            return number.longValue();
+    /**
+     * Rejects a widened filter, and returns the filter to record. Only the highest version counts,
+     * because a quiet partition keeps its offset from before an accepted change.
+     */
+    private static SourceFilter admit(SourceFilter filter, List<StoredOffset> stored) {
+        List<SourceFilter> recorded = new ArrayList<>();
+        for (StoredOffset offset : stored) {
+            if (offset.filter() != null) {
+                recorded.add(offset.filter());
+            }
         }
-        throw new ConnectException("Expected the number '" + name + "' in the offset " + fields);
+        int version =
+                recorded.stream()
+                        .mapToInt(SourceFilter::version)
+                        .reduce(filter.version(), Math::max);
+        for (SourceFilter earlier : recorded) {
+            List<String> widened = filter.settingsWiderThan(earlier);
+            if (earlier.version() == version && !widened.isEmpty()) {
+                throw new ConnectException(
+                        "The filter was widened by a change of %s, so Kafka would get only a part of the added history. The offsets were recorded with '%s'. %s To continue from the offsets instead, and accept an incomplete history, set %s=%d."
+                                .formatted(
+                                        String.join(" and ", widened),
+                                        earlier.encode(),
+                                        RESET_REMEDY,
+                                        SourceConfig.FILTER_VERSION,
+                                        version + 1L));
+            }
+        }
+        return filter.withVersion(version);
+    }
+
+    private void resumeAfter(PassedRange range) {
+        int id = range.partition();
+        if (id >= 0
+                && id < published.partitionCount()
+                && range.start() == published.next()[id]
+                && range.end() > passed.next()[id]) {
+            passed.next()[id] = range.end();
+            passed.hashes()[id] = range.hash();
+        }
+    }
+
+    /** Returns the position at which the next page starts. */
+    FeedToken position() {
+        return passed;
+    }
+
+    /** Moves to the end of a page, and returns the offsets of the page's events to publish. */
+    List<Map<String, ?>> advance(List<FeedEvent> events, FeedToken pageEnd) {
+        List<Map<String, ?>> offsets = new ArrayList<>(events.size());
+        for (FeedEvent event : events) {
+            int hash = event.hash();
+            published.next()[event.partition()] = event.sequence() + 1;
+            published.hashes()[event.partition()] = hash;
+            offsets.add(
+                    StoredOffset.after(
+                            event.sequence(), hash, published.partitionCount(), encodedFilter));
+        }
+        passed = pageEnd;
+        if (!offsets.isEmpty()) {
+            int last = offsets.size() - 1;
+            offsets.set(last, StoredOffset.withPassed(offsets.get(last), longestPassedRanges()));
+        }
+        return offsets;
+    }
+
+    private List<PassedRange> longestPassedRanges() {
+        return IntStream.range(0, published.partitionCount())
+                .mapToObj(this::passedRangeOf)
+                .filter(range -> range.length() > 0)
+                .sorted(Comparator.comparingLong(PassedRange::length).reversed())
+                .limit(MAX_PASSED_RANGES)
+                .toList();
+    }
+
+    private PassedRange passedRangeOf(int id) {
+        return new PassedRange(id, published.next()[id], passed.next()[id], passed.hashes()[id]);
+    }
+
+    /** Moves back to the last record of each partition. Returns false if that changes nothing. */
+    boolean tryRewind() {
+        boolean isAhead = !passed.encode().equals(published.encode());
+        passed = published.copy();
+        return isAhead;
     }
 }

@@ -4,6 +4,7 @@ import io.sierra.client.RefusedException;
 import io.sierra.client.SierraException;
 import java.util.Locale;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Classifies the client's failures, and words them in terms of the connector's settings. */
 final class StoreErrors {
@@ -20,6 +21,10 @@ final class StoreErrors {
 
     static boolean isDiverged(Throwable failure) {
         return codeOf(failure).equals("DIVERGED");
+    }
+
+    static boolean isForbidden(@Nullable Throwable failure) {
+        return codeOf(failure).equals("NOPERM");
     }
 
     /** Attributes a failure to the setting that is most likely wrong. */
@@ -61,7 +66,7 @@ final class StoreErrors {
                 .replace("tls(…)", SourceConfig.TLS_CA);
     }
 
-    private static String codeOf(Throwable failure) {
+    private static String codeOf(@Nullable Throwable failure) {
         return failure instanceof RefusedException refused ? refused.code() : "";
     }
 }

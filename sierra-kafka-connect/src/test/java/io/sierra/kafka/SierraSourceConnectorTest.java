@@ -37,6 +37,10 @@ final class SierraSourceConnectorTest {
         "sierra.tls.enabled,maybe",
         "sierra.tls.ca.location,missing.pem",
         "sierra.tls.keystore.location,missing.p12",
+        "value.converter,org.apache.kafka.connect.storage.StringConverter",
+        "value.converter,String",
+        "sierra.excluded.event.names,'A,'",
+        "sierra.filter.version,-1",
         "max.record.bytes,-1"
     })
     void validation_namesTheWrongSetting(String name, @Nullable String value) {
@@ -114,7 +118,7 @@ final class SierraSourceConnectorTest {
 
     @Test
     void manual_listsEverySetting() throws IOException {
-        assertThat(Files.readString(Path.of("../docs/operate/kafka.md")))
+        assertThat(Files.readString(Path.of("../docs/reference/kafka.md")))
                 .contains(
                         connector.config().names().stream().map(name -> "`" + name + "`").toList());
     }

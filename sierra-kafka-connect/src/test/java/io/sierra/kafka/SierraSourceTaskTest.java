@@ -4,12 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.client.SierraClient;
 import io.sierra.client.resp.RespValue;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,34 +15,13 @@ import java.util.UUID;
 import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.storage.SimpleHeaderConverter;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Timeout(60)
 @IntegrationTest
-final class SierraSourceTaskTest {
-    private RealServer server;
-    private InetSocketAddress address;
-    private FakeWorker worker;
-
-    @BeforeEach
-    void start() throws IOException {
-        server = RealServer.withLongSegments();
-        address = server.address();
-        worker = new FakeWorker(server);
-    }
-
-    @AfterEach
-    void stop() throws IOException {
-        worker.close();
-        server.close();
-    }
-
+final class SierraSourceTaskTest extends AbstractTaskTest {
     @Test
     void record_hasTheEventsFields() throws Exception {
         byte[] binary = {0, -1, -2};
@@ -108,7 +85,7 @@ final class SierraSourceTaskTest {
             worker.restart();
             List<SourceRecord> rest = worker.take(all.size() - committed);
             assertThat(rest)
-                    .map(SierraSourceTaskTest::textOf)
+                    .map(AbstractTaskTest::textOf)
                     .isEqualTo(all.subList(committed, all.size()));
             worker.commit(rest.getFirst());
         }
@@ -127,6 +104,44 @@ final class SierraSourceTaskTest {
     }
 
     @Test
+    void tildeStreamWithOtherEvents_isReportedOrIncluded() throws Exception {
+        call("EAPPEND", "cart~", "Snapshot");
+        call("EAPPEND", "file~", "Uploaded");
+        call("EAPPEND", "file~", "Renamed");
+        call("EAPPEND", "~", "E");
+        assertThat(publish(1)).containsExactly("~");
+
+        worker.settings.put("sierra.include.tilde.streams", "true");
+        worker.offsets.clear();
+        assertThat(publish(3)).containsExactly("file~", "file~", "~");
+        assertThat(warnings())
+                .singleElement()
+                .asString()
+                .contains("'file~'", "sierra.include.tilde.streams=true");
+    }
+
+    @Test
+    void excludedNames_areSkipped() throws Exception {
+        worker.settings.put("sierra.excluded.event.names", "RequestCompleted");
+        call("EAPPEND", "request:1", "RequestCompleted", "secret");
+        call("EAPPEND", "a", "E");
+
+        assertThat(publish(1)).containsExactly("a");
+    }
+
+    @Test
+    void unsetOrGarblingValueConverter_isReported() {
+        worker.settings.remove("value.converter");
+        worker.restart();
+        worker.settings.put("value.converter", "StringConverter");
+        worker.restart();
+        worker.settings.put("transforms", "toText");
+        worker.restart();
+
+        assertThat(warnings()).hasSize(2).allMatch(text -> text.contains("ByteArrayConverter"));
+    }
+
+    @Test
     void changedFilter_keepsThePositions() throws Exception {
         call("EAPPEND", "a-1", "E", "first");
         worker.restart();
@@ -138,7 +153,7 @@ final class SierraSourceTaskTest {
         worker.settings.put("sierra.event.names", "E");
         worker.restart();
 
-        assertThat(worker.take(1)).map(SierraSourceTaskTest::textOf).containsExactly("second");
+        assertThat(worker.take(1)).map(AbstractTaskTest::textOf).containsExactly("second");
     }
 
     @ParameterizedTest
@@ -180,7 +195,7 @@ final class SierraSourceTaskTest {
         worker.settings.put("max.record.bytes", "2000");
         worker.restart();
         assertThat(worker.take(2))
-                .map(SierraSourceTaskTest::textOf)
+                .map(AbstractTaskTest::textOf)
                 .containsExactly("x".repeat(1000), "after");
     }
 
@@ -231,7 +246,7 @@ final class SierraSourceTaskTest {
         call("EAPPEND", published);
         call("EAPPEND", "a", "E", "next");
 
-        assertThat(worker.take(1)).map(SierraSourceTaskTest::textOf).containsExactly("next");
+        assertThat(worker.take(1)).map(AbstractTaskTest::textOf).containsExactly("next");
     }
 
     @Test
@@ -257,17 +272,6 @@ final class SierraSourceTaskTest {
 
     private void startEmptyStore() throws IOException {
         server = new RealServer(settings -> settings.address = address);
-    }
-
-    private RespValue call(String command, Object... arguments) {
-        try (SierraClient client =
-                SierraClient.builder().nodes("127.0.0.1:" + address.getPort()).connect()) {
-            return client.command(command, arguments).join();
-        }
-    }
-
-    private static String textOf(SourceRecord record) {
-        return new String((byte[]) record.value(), UTF_8);
     }
 
     /** Returns the headers as Connect's default converter writes them. */

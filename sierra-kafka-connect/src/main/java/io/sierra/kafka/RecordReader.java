@@ -1,0 +1,83 @@
+package io.sierra.kafka;
+
+import io.sierra.client.SierraClient;
+import io.sierra.protocol.internal.FeedToken;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import org.apache.kafka.connect.errors.ConnectException;
+import org.apache.kafka.connect.storage.OffsetStorageReader;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows the feed from the stored offsets, and retries outages without a limit. Not thread-safe.
+ */
+final class RecordReader {
+    private static final long RETRY_DELAY_MILLIS = 1_000;
+
+    private final SourceFilter filter;
+    private final OffsetStorageReader storedOffsets;
+    private final Warnings warnings;
+    private final FeedRequests requests;
+    private final PermissionCheck permissions;
+    private final ExpiryCheck expiry;
+    private final RecordMapper mapper;
+
+    /** Null until the store has answered once. */
+    private @Nullable SourceOffsets offsets;
+
+    private boolean isCaughtUp;
+
+    RecordReader(
+            SierraClient client,
+            SourceConfig config,
+            OffsetStorageReader storedOffsets,
+            Warnings warnings) {
+        this.filter = config.filter();
+        this.storedOffsets = storedOffsets;
+        this.warnings = warnings;
+        this.requests = new FeedRequests(client, config);
+        this.permissions = new PermissionCheck(requests, config, warnings, System::nanoTime);
+        this.expiry = new ExpiryCheck(client, config, warnings);
+        this.mapper = new RecordMapper(config, warnings);
+    }
+
+    /** Returns the records of the next page, or no records after a temporary failure. */
+    List<EventRecord> read() throws InterruptedException, TimeoutException {
+        try {
+            if (offsets == null) {
+                offsets =
+                        SourceOffsets.load(storedOffsets, requests.latest().get().token(), filter);
+            }
+            permissions.runIfDue();
+            FeedToken start = offsets.position();
+            FeedPage page = requests.after(start, /* blocks= */ isCaughtUp).get();
+            expiry.check(start, page);
+            isCaughtUp = page.isCaughtUp();
+            return mapper.map(page, offsets);
+        } catch (ExecutionException e) {
+            onFailure(Objects.requireNonNullElse(e.getCause(), e));
+            return List.of();
+        }
+    }
+
+    private void onFailure(Throwable failure) throws InterruptedException {
+        if (StoreErrors.isTemporary(failure)) {
+            warnings.warn(
+                    "Cannot read from the store; retrying: " + StoreErrors.messageOf(failure));
+            Thread.sleep(RETRY_DELAY_MILLIS);
+        } else if (!StoreErrors.isDiverged(failure)) {
+            throw new ConnectException(StoreErrors.explain(failure).getMessage(), failure);
+        } else if (offsets != null && offsets.tryRewind()) {
+            // The store may have lost only events that were not published.
+            expiry.forgetTombstones();
+        } else {
+            // The rest of the server's message is a remedy for read models.
+            String cause = StoreErrors.messageOf(failure).split(";", 2)[0];
+            throw new ConnectException(
+                    "The connector's offsets do not match the store (%s). If you have edited an offset, check its next_sequence, set its event_hash to 0, and keep its other fields. Otherwise, the store was restored, or %s names another store. %s"
+                            .formatted(cause, SourceConfig.ADDRESSES, SourceOffsets.RESET_REMEDY));
+        }
+    }
+}
