@@ -5,6 +5,7 @@ import static io.sierra.crash.InvariantViolation.require;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -20,6 +21,16 @@ final class KafkaConnectScenario {
     private static final int APPEND_TIMEOUT_MILLIS = 5_000;
     private static final int DELIVERY_TIMEOUT_SECONDS = 120;
     private static final int MAX_FAULT_DELAY_MILLIS = 100;
+
+    /** With this many other events, the filter selects 1% of the store. */
+    private static final int OTHER_EVENTS_PER_EVENT = 99;
+
+    private enum Mode {
+        EXACTLY_ONCE,
+        AT_LEAST_ONCE,
+        /** Exactly once, with a filter, TLS and a restricted user. */
+        FILTERED
+    }
 
     private enum Fault {
         KILL_WORKER,
@@ -46,31 +57,52 @@ final class KafkaConnectScenario {
     }
 
     static void exactlyOnce(ScenarioContext run) throws IOException, InterruptedException {
-        run(run, /* exactlyOnce= */ true);
+        run(run, Mode.EXACTLY_ONCE);
     }
 
     static void atLeastOnce(ScenarioContext run) throws IOException, InterruptedException {
-        run(run, /* exactlyOnce= */ false);
+        run(run, Mode.AT_LEAST_ONCE);
     }
 
-    private static void run(ScenarioContext run, boolean exactlyOnce)
+    static void filtered(ScenarioContext run) throws IOException, InterruptedException {
+        run(run, Mode.FILTERED);
+    }
+
+    private static void run(ScenarioContext run, Mode mode)
             throws IOException, InterruptedException {
+        boolean exactlyOnce = mode != Mode.AT_LEAST_ONCE;
+        int otherEvents = mode == Mode.FILTERED ? OTHER_EVENTS_PER_EVENT : 0;
+        int events = (isShortRun() ? EVENTS_OF_SHORT_RUN : EVENTS) / (1 + otherEvents);
         int nodes = isShortRun() ? 1 : run.nodes();
         List<NodeLocation> places = NodeLocation.allocate(run.newDirectory("cluster"), run, nodes);
         try (KafkaUnderTest kafka = new KafkaUnderTest(run, exactlyOnce);
                 ClusterUnderTest cluster = new ClusterUnderTest(run, LAYOUT, places);
                 NumberedEventWriter writer =
                         new NumberedEventWriter(
-                                cluster.newClient(APPEND_TIMEOUT_MILLIS), run.random().split())) {
-            cluster.start();
+                                cluster.newClient(APPEND_TIMEOUT_MILLIS),
+                                run.random().split(),
+                                otherEvents)) {
+            Map<String, String> settings = startCluster(run, cluster, mode);
             writer.appendOneToEachStream(); // a new connector must start at the first event
-            kafka.createConnector(
-                    places.stream()
-                            .map(place -> NodeLocation.text(place.clients()))
-                            .collect(Collectors.joining(",")));
+            kafka.createConnector(settings);
             new KafkaConnectScenario(run, cluster, kafka, new KafkaRecordChecker(exactlyOnce))
-                    .runRounds(writer);
+                    .runRounds(writer, events);
         }
+    }
+
+    /** Returns the settings with which the connector reads the cluster. */
+    private static Map<String, String> startCluster(
+            ScenarioContext run, ClusterUnderTest cluster, Mode mode)
+            throws IOException, InterruptedException {
+        if (mode == Mode.FILTERED) {
+            return new RestrictedConnectorAccess(cluster, run.directory()).startCluster();
+        }
+        cluster.start();
+        return Map.of(
+                "sierra.addresses",
+                cluster.nodes().stream()
+                        .map(node -> NodeLocation.text(node.address()))
+                        .collect(Collectors.joining(",")));
     }
 
     /** A short run kills only the worker, so one node suffices. */
@@ -78,8 +110,8 @@ final class KafkaConnectScenario {
         return Boolean.getBoolean(ServerProcess.SHORT_RUN);
     }
 
-    private void runRounds(NumberedEventWriter writer) throws IOException, InterruptedException {
-        int events = isShortRun() ? EVENTS_OF_SHORT_RUN : EVENTS;
+    private void runRounds(NumberedEventWriter writer, int events)
+            throws IOException, InterruptedException {
         int eventsPerRound = Math.ceilDiv(events, run.rounds());
         long appended = NumberedEventWriter.STREAMS;
         consumeUpTo(appended);

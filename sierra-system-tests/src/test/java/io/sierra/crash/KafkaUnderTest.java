@@ -93,10 +93,9 @@ final class KafkaUnderTest implements AutoCloseable {
         return consumer;
     }
 
-    void createConnector(String addresses) throws InterruptedException {
-        Map<String, String> settings = new HashMap<>();
+    void createConnector(Map<String, String> storeSettings) throws InterruptedException {
+        Map<String, String> settings = new HashMap<>(storeSettings);
         settings.put("connector.class", "io.sierra.kafka.SierraSourceConnector");
-        settings.put("sierra.addresses", addresses);
         settings.put("topic", TOPIC);
         settings.put("key.converter", "org.apache.kafka.connect.storage.StringConverter");
         settings.put("value.converter", "org.apache.kafka.connect.converters.ByteArrayConverter");

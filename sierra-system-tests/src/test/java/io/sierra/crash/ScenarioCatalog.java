@@ -158,6 +158,11 @@ final class ScenarioCatalog {
                             "like kafka, without exactly-once mode",
                             KafkaConnectScenario::atLeastOnce),
                     Scenario.of(
+                            "kafka-filtered",
+                            "like kafka, with TLS, a restricted user and a filter that selects 1%"
+                                    + " of the events",
+                            KafkaConnectScenario::filtered),
+                    Scenario.of(
                             "backup",
                             "SIGKILL of a continuous backup, its S3 server and five nodes; restores"
                                     + " to random times",
