@@ -20,7 +20,7 @@ import io.sierra.client.internal.subscription.EndPositionsCache;
 import io.sierra.client.internal.subscription.SubscriptionTask;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.internal.SnapshotStreams;
+import io.sierra.protocol.id.SnapshotStreams;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.sierra.kafka;
 
-import io.sierra.protocol.internal.SnapshotStreams;
+import io.sierra.protocol.id.SnapshotStreams;
 import io.sierra.protocol.internal.SystemStreamKind;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,7 +5,7 @@ import io.sierra.client.internal.projection.ExpiryDetector;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.id.OwnStreams;
-import io.sierra.protocol.internal.SnapshotStreams;
+import io.sierra.protocol.id.SnapshotStreams;
 import io.sierra.protocol.internal.SystemStreamKind;
 import java.util.ArrayList;
 import java.util.List;

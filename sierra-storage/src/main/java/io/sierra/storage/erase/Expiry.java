@@ -1,6 +1,6 @@
 package io.sierra.storage.erase;
 
-import io.sierra.protocol.internal.SnapshotStreams;
+import io.sierra.protocol.id.SnapshotStreams;
 import java.util.List;
 
 /**

@@ -1,7 +1,7 @@
 package io.sierra.storage.internal;
 
+import io.sierra.protocol.id.SnapshotStreams;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.SnapshotStreams;
 import io.sierra.protocol.internal.SystemStreamKind;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -13,7 +13,7 @@ import io.sierra.client.internal.request.StreamEraser;
 import io.sierra.client.internal.request.StreamGeneration;
 import io.sierra.client.internal.request.StreamTrimmer;
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.internal.SnapshotStreams;
+import io.sierra.protocol.id.SnapshotStreams;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.Collection;
 import java.util.LinkedHashMap;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.client.internal.codec.MetadataJsonCodec;
 import io.sierra.client.resp.StoredEvent;
-import io.sierra.protocol.internal.SnapshotStreams;
+import io.sierra.protocol.id.SnapshotStreams;
 import io.sierra.protocol.internal.StreamPrefixes;
 import io.sierra.protocol.internal.SystemStreamKind;
 import java.util.ArrayList;

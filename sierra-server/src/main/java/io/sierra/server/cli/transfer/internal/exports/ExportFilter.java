@@ -1,7 +1,7 @@
 package io.sierra.server.cli.transfer.internal.exports;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.protocol.internal.SnapshotStreams;
+import io.sierra.protocol.id.SnapshotStreams;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.internal.SystemStreamKind.Reader;
 import io.sierra.server.cli.transfer.internal.format.TimestampParser;
