@@ -69,7 +69,7 @@ class ReadmeTest {
                 .isSubsetOf(figuresIn.apply(page.substring(0, page.indexOf("## Method"))));
         assertThat(figuresIn.apply(section))
                 .filteredOn(rate -> rate.contains(","))
-                .allMatch(rate -> page.contains("in flight each | " + rate + " |"));
+                .allMatch(rate -> page.contains("clients | " + rate + " ±"));
     }
 
     @Test
