@@ -104,7 +104,9 @@
     <tests.integration.phase>integration-test</tests.integration.phase>
     <tests.integration.tags>integration &amp; !system</tests.integration.tags>
     <tests.reports>surefire-reports</tests.reports>
-    <tests.fullScale>false</tests.fullScale>
+        <tests.fullScale>false</tests.fullScale>
+    <tests.exhaustive>false</tests.exhaustive>
+
     <tests.system.excluded>true</tests.system.excluded>
     <!-- Hundreds of tests log in. The server's system tests hash passwords at the production cost. -->
     <tests.passwordIterations>1000</tests.passwordIterations>
@@ -487,6 +489,8 @@
           <systemPropertyVariables>
             <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
             <sierra.fullScale>${tests.fullScale}</sierra.fullScale>
+            <sierra.exhaustive>${tests.exhaustive}</sierra.exhaustive>
+
             <sierra.passwordIterations>${tests.passwordIterations}</sierra.passwordIterations>
             <sierra.countWaitMillis>5000</sierra.countWaitMillis>
             <sierra.pendingSealLimit>${tests.pendingSealLimit}</sierra.pendingSealLimit>
@@ -613,6 +617,14 @@
         <tests.inMemory>false</tests.inMemory>
         <tests.system.excluded>false</tests.system.excluded>
         <tests.passwordIterations/>
+      </properties>
+    </profile>
+    <profile>
+            <!-- ./mvnw -Psystem,exhaustive verify: the system tier without sampling, and the long-running tests. -->
+      <id>exhaustive</id>
+      <properties>
+        <tests.integration.tags>system | scaled | sampled | soak</tests.integration.tags>
+        <tests.exhaustive>true</tests.exhaustive>
       </properties>
     </profile>
     <profile>

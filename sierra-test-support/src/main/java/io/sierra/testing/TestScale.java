@@ -2,13 +2,26 @@ package io.sierra.testing;
 
 import java.util.stream.IntStream;
 
-/** The size at which scaled tests run: full in the system tier, reduced in the others. */
+/**
+ * The size at which tests run: reduced in {@code ./mvnw verify}, full in the system tier, and
+ * exhaustive in {@code bin/soak}. An exhaustive run also counts as full.
+ */
 public final class TestScale {
     private TestScale() {}
 
     /** Returns true if the tests run at full size. */
     public static boolean isFull() {
         return Boolean.getBoolean("sierra.fullScale");
+    }
+
+        /** Returns true if even the slowest tests run all their cases. */
+    public static boolean isExhaustive() {
+        return Boolean.getBoolean("sierra.exhaustive");
+    }
+
+    /** Returns the size of a slow system test: {@code sample}, except in {@code bin/soak}. */
+    public static <T> T sampled(T sample, T exhaustive) {
+        return isExhaustive() ? exhaustive : sample;
     }
 
     /** Returns the value for the current scale. */
@@ -21,7 +34,7 @@ public final class TestScale {
      * {@code bin/soak}.
      */
     public static <T> T choose(T reduced, T full, T exhaustive) {
-        return Boolean.getBoolean("sierra.exhaustive") ? exhaustive : choose(reduced, full);
+        return sampled(choose(reduced, full), exhaustive);
     }
 
     /**
