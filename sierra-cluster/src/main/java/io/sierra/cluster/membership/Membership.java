@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * cluster, and a node with another cluster's data is ignored.
  */
 public final class Membership {
-    /** Among the known features of a node that adopts the marks of its cluster's restore. */
+    /** A node lists this name among its known features if it adopts its cluster's restore marks. */
     @Internal public static final String ADOPTS_RESTORE_MARKS = "restore-marks";
 
     private final int nodeIndex;

@@ -201,7 +201,10 @@ final class ClusterReader implements EventReader {
         return isLocal(partitionId, watermark);
     }
 
-    /** Excludes partitions that are loading or have failed, which the local store reports. */
+    /**
+     * Returns true if no current replica of a partition is known yet. Returns false if the local
+     * store reports a failure of its own instead, for example while the partition is loading.
+     */
     private boolean isUnknown(int partitionId) {
         return switch (known.routeOf(partitionId)) {
             case ONLINE -> !known.isKnown(partitionId) && storeFailures.apply(partitionId) == null;
@@ -524,7 +527,8 @@ final class ClusterReader implements EventReader {
         if (!isNamedNear && find(id, List.of(wholeOf(named)), visitor, timeout)) {
             return true;
         }
-        // A lagging replica may miss an erasure, and the event id need not name the partition.
+        // A lagging replica may not know an erasure yet, so it must not serve the event. An event
+        // id need not name its partition, so the replica is checked once the event is found.
         int[] lagging = {-1};
         boolean[] isDelivered = {false};
         EventVisitor unlessLagging =

@@ -63,7 +63,8 @@ public final class OfflineReplicas {
     Route routeOf(int partitionId) {
         State state = states.get(partitionId);
         if (state != null) {
-            // A healed replica publishes its state only after the store has cleared the failure.
+            // The store clears the failure before the healed replica publishes its state. Reads
+            // therefore stay forwarded until a review finds that state.
             return state.route == Route.FORWARDED || contains(partitionId)
                     ? state.route
                     : Route.ONLINE;

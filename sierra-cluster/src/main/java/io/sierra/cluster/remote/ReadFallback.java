@@ -11,7 +11,10 @@ import java.time.Duration;
 
 /** Repeats a read on other replicas after the local files have failed to serve it. */
 final class ReadFallback {
-    /** Lets a follower catch up, but is short because the data may be corrupt on every replica. */
+    /**
+     * How long the remote read may take. A lagging follower needs some time to catch up. The time
+     * is short, because waiting is useless if the data is corrupt on every replica.
+     */
     private static final Duration TIMEOUT = Duration.ofMillis(500);
 
     private ReadFallback() {}

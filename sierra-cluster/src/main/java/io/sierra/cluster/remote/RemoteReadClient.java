@@ -199,7 +199,8 @@ final class RemoteReadClient implements AutoCloseable {
         }
         int holders = known.holdersOf(partitionId).size();
         boolean isOver = System.nanoTime() - startNanos >= timeout.toNanos();
-        // A replica that times out moves to the end of the order, and so takes another one's turn.
+        // A replica that times out moves to the end of the order, and may be asked twice before
+        // another is asked at all. Each such replica therefore adds one attempt.
         long slow =
                 known.holdersOf(partitionId).stream()
                         .filter(node -> isPenalized(node, System.nanoTime()))

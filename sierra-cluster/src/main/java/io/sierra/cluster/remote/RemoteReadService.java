@@ -366,7 +366,10 @@ final class RemoteReadService implements AutoCloseable {
         }
     }
 
-    /** A search without a match reports any offline partition, even outside the request. */
+    /**
+     * Throws a failure only if the request includes its partition. A search that finds nothing
+     * reports any offline partition of the store, even one that was not requested.
+     */
     private static void throwIfRequested(PartitionFailedException failure, ReadRequest request)
             throws PartitionFailedException {
         if (request.parts().stream()

@@ -6,7 +6,8 @@ import java.io.IOException;
 
 /**
  * Finds the committed end of another node's replica without a leader. Every release rejects a read
- * whose bound exceeds that end, so the search consists of empty reads. Blocks.
+ * whose bound exceeds that end, so a binary search with empty reads finds the end. For example, if
+ * a node accepts the bound 12 and rejects 13, its end is 12. Blocks.
  */
 @Internal
 public final class ReplicaEndSearch {

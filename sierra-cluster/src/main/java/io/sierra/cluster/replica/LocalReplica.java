@@ -304,7 +304,10 @@ final class LocalReplica implements ReplicaActions {
         protocol.onDiskFailed(time);
     }
 
-    /** Saves the other replicas an election timeout, which is long for an idle partition. */
+    /**
+     * Transfers the leadership if the log is corrupt. Otherwise, the other replicas would wait for
+     * the election timeout, which is long for an idle partition.
+     */
     private void handOverIfCorrupt(long time) {
         if (log.failure() != null && store.failure() == null) {
             var _ = handOver(time);

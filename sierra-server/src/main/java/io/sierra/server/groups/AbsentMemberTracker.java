@@ -28,8 +28,9 @@ final class AbsentMemberTracker {
     }
 
     /**
-     * Records that a member is absent, and returns true if its time is up. A consumer that holds
-     * streams is still working on them, and has the member timeout to reach any node.
+     * Records that a member is absent, and returns true if the member should be removed. A member
+     * is normally removed after one second. A consumer that holds streams is still working on them,
+     * so it gets the member timeout, or a longer extension, to reach any node.
      */
     boolean hasExpired(UUID member, boolean holdsStreams, @Nullable Extension extension) {
         long now = clock.nanoTime();

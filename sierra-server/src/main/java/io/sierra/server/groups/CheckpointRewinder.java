@@ -44,7 +44,10 @@ final class CheckpointRewinder implements AutoCloseable {
     /** By {@link PendingRewind#millis}. Only one thread at a time works on a rewind. */
     private final Map<Long, PendingRewind> pending = new ConcurrentHashMap<>();
 
-    /** Spares a group that was created after a pending rewind. */
+    /**
+     * The consumers that each rewind has already visited. A group that is created while a rewind is
+     * pending is visited just before its first join, so the rewind never moves its checkpoints.
+     */
     private final Set<Map.Entry<Long, StreamId>> applied = ConcurrentHashMap.newKeySet();
 
     private final Set<StreamId> reported = ConcurrentHashMap.newKeySet();

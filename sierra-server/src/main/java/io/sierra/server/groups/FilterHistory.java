@@ -25,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  * The rollback saves the checkpoints. The next filter returns to them, and skips the events that
  * the older filter has delivered in the meantime.
  *
+ * <p>For example, version 2 selects the names A and B, and is rolled back at sequence 100 to
+ * version 1, which selects only A. Version 1 reaches sequence 150. When version 2 returns, it
+ * starts at 100, and receives only B before 150.
+ *
  * @param saved the newer filter and its checkpoints; null unless the group is rolled back
  * @param rolledBackFrom the version of the newer filter; 0 unless the group is rolled back
  * @param passed the filters that ran after a rollback, each with the checkpoints that it reached
@@ -65,8 +69,8 @@ record FilterHistory(
             boolean wasOnTrial,
             long version) {
         long outgoingVersion = outgoingOptions.version();
-        // A filter on trial has handled nothing, and must not limit a replay, because it may be
-        // mistyped.
+        // The outgoing filter may be mistyped if it was still on trial. Such a filter has handled
+        // no event, so the history does not record what it selects.
         if (wasOnTrial && saved != null) {
             return reaching(version);
         }
@@ -82,7 +86,9 @@ record FilterHistory(
                 new ArrayList<>(
                         passed.subList(Math.max(0, passed.size() + 1 - MAX_PASSED), passed.size()));
         more.add(new Passed(progress, outgoingOptions.hasErasures()));
-        // A limit would lose the events that only a filter in between selects.
+        // A replay is limited to the events of the saved filter only if a single filter has run
+        // since the rollback. With further filters in between, the limit would lose the events that
+        // only those filters select.
         boolean limitsReplay = version > rolledBackFrom && passed.isEmpty();
         ConsumerGroup limit = limitsReplay ? progressOf(saved.filter(), outgoing) : replay;
         return new FilterHistory(saved, rolledBackFrom, more, limit).reaching(version);
@@ -162,7 +168,10 @@ record FilterHistory(
                 && !partition.isOpen(streamIdOf(event).toString(), event.partitionSequence());
     }
 
-    /** Which system streams a filter selects also depends on the kind of member. */
+    /**
+     * Returns true unless the event is in a system stream. The filter alone does not show whether
+     * members have received a system event, because that also depends on the kind of member.
+     */
     private static boolean isOrdinary(EventView event) {
         return SystemStreamKind.of(streamIdOf(event).toString()) == null;
     }

@@ -54,7 +54,10 @@ record FilterTrial(GroupStateStream stream, MemberLivenessChecker liveness) {
         stream.setOptions(stream.options().withTrialStart(0));
     }
 
-    /** A consumer stays a member for some time after its last poll, which does not count. */
+    /**
+     * Returns when a member last used its filter. A polling consumer stays a member for some time
+     * after its last poll, but that time does not count toward the trial.
+     */
     private long lastActiveMillis(GroupMember member) {
         long idleNanos =
                 member instanceof NamedMember named

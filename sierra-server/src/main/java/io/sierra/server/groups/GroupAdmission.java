@@ -73,9 +73,11 @@ record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness, F
     }
 
     /**
-     * Voids a release, and with it the token, in a partition that has moved to a consumer on
-     * another node. That consumer receives the event anyway, and a restart of the partition would
-     * discard the acknowledgements that the other node has not stored yet.
+     * Voids each release in a partition that has moved to a consumer on another node. The token
+     * then has no effect in that partition either.
+     *
+     * <p>The new owner receives the released event anyway. Applying the release would restart the
+     * partition, and so discard the acknowledgements that the other node has not stored yet.
      */
     List<RejectedEvent> voidingLateReleases(
             List<RejectedEvent> rejected, GroupMember member, ConsumerGroup group) {
@@ -147,8 +149,9 @@ record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness, F
     }
 
     /**
-     * Applies a token if the server that issued it has run without interruption, which rules out a
-     * restore.
+     * Applies the token of a joining member. After a restore, the token's sequences could refer to
+     * other events. The token therefore applies only if the server that issued it has run without
+     * interruption, which rules out a restore.
      */
     ConsumerGroup with(Acknowledgement ack, ConsumerGroup group) {
         if (!trial.allowsProgress(ack)) {

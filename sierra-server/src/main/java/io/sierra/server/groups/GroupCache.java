@@ -21,7 +21,11 @@ final class GroupCache {
     private static final Map<Node, GroupCache> BY_NODE =
             Collections.synchronizedMap(new WeakHashMap<>());
 
-    /** Longer than readers lag behind an append, and shorter than a recovery from data loss. */
+    /**
+     * How long a cached state is trusted although readers do not see its record. Readers see a new
+     * record sooner than this. A recovery from data loss, which can remove the record, takes
+     * longer.
+     */
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private record Entry(SoftReference<StoredGroup> stored, long nanos) {}

@@ -41,7 +41,10 @@ final class GroupLoader {
     private static final int MAX_TEXT_BYTES_PER_PARTITION = 128;
     private static final int PAGE_BYTES = 256 << 10;
 
-    /** Only a node with a much larger heap stores so many streams. */
+    /**
+     * The most failed streams that this node loads for one group. A group exceeds this number only
+     * if a node with a much larger heap has stored it.
+     */
     private static final long MAX_LOADED_STREAMS =
             HeapPlan.CURRENT.ceilingBytes(HeapPlan.Share.CLIENTS) / FailedStream.HEAP_BYTES;
 
@@ -65,7 +68,10 @@ final class GroupLoader {
         return MAX_TEXT_BYTES + MAX_TEXT_BYTES_PER_PARTITION * partitions;
     }
 
-    /** Returns true unless the record is invalid, and therefore from a client. */
+    /**
+     * Returns true if a record is a valid state or a fragment. The server writes only such records,
+     * so any other record comes from a client.
+     */
     static boolean isValid(EventView event, int partitions) {
         Entry entry = entryOf(event, partitions);
         return GroupText.isFragment(entry.payload) || completeIn(entry, partitions) != null;

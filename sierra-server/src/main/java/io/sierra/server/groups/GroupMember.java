@@ -92,7 +92,10 @@ public interface GroupMember {
     }
 
     /**
-     * Lets the member deliver the retries that are due, and while the group is full, nothing else.
+     * Lets the member deliver the retries that are due.
+     *
+     * @param isFull true if the group has reached its limit of failed streams. The member then
+     *     delivers only retries
      */
     @Internal
     default void offerRetries(boolean isFull) {}

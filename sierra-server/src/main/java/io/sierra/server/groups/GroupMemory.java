@@ -31,10 +31,16 @@ final class GroupMemory {
     /** Gives a group a quarter of the budget: about 105,000 streams by default. */
     private static final int BUDGET_BYTES_PER_STREAM = 4 * FailedStream.HEAP_BYTES;
 
-    /** Keeps the state of a group within the size that an older node loads. */
+    /**
+     * The least room above the limit for the rejections of events in flight. It is small, so that
+     * an older node can still load the group's state.
+     */
     private static final int MIN_HEADROOM_STREAMS = 400;
 
-    /** Lowers the limit while the budget is almost used, which stops only the large groups. */
+    /**
+     * Divides the limit of failed streams while more than three quarters of the budget are used.
+     * For example, a limit of 105,000 falls to about 3,300, so only large groups become full.
+     */
     private static final int SCARCE_DIVISOR = 32;
 
     private final StateBudget budget;
@@ -73,7 +79,10 @@ final class GroupMemory {
         hold(groupBytes(partitions) + memberBytes + stateBytes);
     }
 
-    /** Returns true if a group must deliver only retries. Leaves memory for members to join. */
+    /**
+     * Returns true if a group has so many failed streams that it must deliver only retries. The
+     * limit falls when the budget runs low, so that memory remains for joining members.
+     */
     boolean isFull(ConsumerGroup group, GroupStateStream stream) {
         int failed = group.unreleasedCount();
         if (failed <= SetAside.MAX_STREAMS) {

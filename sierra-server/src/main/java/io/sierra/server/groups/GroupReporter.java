@@ -32,7 +32,8 @@ record GroupReporter(ConsumerGroup group, FailedEventReader events, Predicate<St
     private static final List<State> PARKED_FIRST = List.of(State.PARKED, State.DELAYED);
 
     /**
-     * Omits deleted events from the listed streams. Only the node of a member stores that change.
+     * Returns a reporter that does not list the streams whose failed event has been deleted. The
+     * stored state may still have these streams, because only a node with a member updates it.
      */
     GroupReporter withoutDeleted() {
         Map<Integer, List<FailedStream>> deleted = listed();

@@ -39,7 +39,11 @@ final class GroupStateStream {
     /** A larger state is not even encoded to find out whether it fits into one record. */
     private static final int MAX_STREAMS_IN_TEXT = 2_000;
 
-    /** An attempt that takes longer may never win against the changes of a busy group. */
+    /**
+     * An attempt that takes longer than this may lose every race against the other writers of a
+     * busy group. After repeated conflicts, the writer of a large state calls {@link #tryClaim}
+     * first.
+     */
     private static final long SLOW_ATTEMPT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private static final int CONFLICTS_BEFORE_CLAIM = 3;
@@ -147,7 +151,7 @@ final class GroupStateStream {
             try {
                 storesChanges = cluster == null || cluster.isConfirmed(Capability.GROUP_CHANGES);
             } catch (IOException _) {
-                // The previous answer stays; both forms are safe.
+                // Keeps the previous answer, because complete states and changes are both safe.
             }
         }
         return storesChanges;
@@ -231,8 +235,11 @@ final class GroupStateStream {
     }
 
     /**
-     * Changes the group, if it exists. Stores an equal state only to fence an append with an
-     * unknown outcome, which could otherwise add a member that its node has forgotten.
+     * Changes the group, if it exists. An unchanged state is normally not stored.
+     *
+     * <p>After an append with an unknown outcome, even an unchanged state is stored. The new record
+     * takes the version that the earlier append expects, so that append cannot succeed later.
+     * Otherwise, a join that has timed out could still add a member that its node has forgotten.
      */
     void change(UnaryOperator<ConsumerGroup> change) throws GroupException, IOException {
         update(() -> {

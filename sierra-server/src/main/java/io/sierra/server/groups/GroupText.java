@@ -68,7 +68,10 @@ import java.util.UUID;
 public final class GroupText {
     private static final ObjectMapper MAPPER = new ObjectMapper();
 
-    /** Stands for epoch 0 with parked streams, which release 0.5.0 would not withhold. */
+    /**
+     * Stored instead of epoch 0 if a partition has failed streams. At epoch 0, release 0.5.0 would
+     * deliver the events of those streams instead of withholding them.
+     */
     private static final long FIRST_ROUND = Integer.MIN_VALUE;
 
     private GroupText() {}
@@ -82,8 +85,9 @@ public final class GroupText {
     }
 
     /**
-     * Encodes a group with those options of another stored state that refer to no position. A
-     * rollback continues, with the newer filter at the group's checkpoints.
+     * Encodes a group, and copies the options of the stored state {@code original}. Options that
+     * refer to positions are dropped. If the original was rolled back, the result is too, and its
+     * newer filter will resume at the group's checkpoints.
      */
     @Internal
     public static byte[] write(Group snapshot, byte[] original) throws IOException {

@@ -23,7 +23,10 @@ record HeldStreams(ConsumerGroup group, UUID member) {
                 .anyMatch(each -> member.equals(each.owner()) && each.failed().hasHeld());
     }
 
-    /** Marks the streams that only the holds keep from being delivered. */
+    /**
+     * Marks the streams that a poll holds as {@link State#HELD}. A stream that has to wait anyway,
+     * such as a parked stream, keeps its state.
+     */
     ConsumerGroup begin(StreamHolds holds, long nowMillis) {
         if (holds.isEmpty()) {
             return group;
@@ -46,8 +49,9 @@ record HeldStreams(ConsumerGroup group, UUID member) {
     }
 
     /**
-     * Ends the holds after a crash, except the {@code kept} holds. The crash counts against each
-     * held event, because such an event is seldom the member's only event.
+     * Ends the holds after a crash, except the {@code kept} holds. A crash normally counts against
+     * an event only if the member had no other event. A held event is seldom alone, so the crash
+     * counts against each held event instead.
      */
     ConsumerGroup fail(StreamHolds kept, long nowMillis, long backoffMillis) {
         return withEachPartition((id, partition) ->
@@ -67,13 +71,15 @@ record HeldStreams(ConsumerGroup group, UUID member) {
         long delayMillis =
                 RedeliveryBackoff.delayMillis(
                         backoffMillis, stream.attempts().crashes() + 1, limit);
-        // The fence keeps an unacknowledged redelivery from counting as well.
+        // The member may also have an unacknowledged redelivery of this event. The new epoch voids
+        // that delivery, so that the crash counts only once.
         return stream.crashed(limit, group.isInOutage(), nowMillis + delayMillis).fenced();
     }
 
     /**
-     * Returns true if the member holds an event that one more crash would park. The member then
-     * receives nothing else, so that a poison event does not get a slow event parked.
+     * Returns true if the member holds an event that has already seen a crash, and that one more
+     * crash would park. The member then receives nothing else. Otherwise, another event could crash
+     * the member, and the held event would be parked only because it is slow.
      *
      * @param earliestMillis older holds are ignored, because their handlers may never return
      */

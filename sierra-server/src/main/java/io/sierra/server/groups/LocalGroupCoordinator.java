@@ -62,8 +62,8 @@ final class LocalGroupCoordinator {
     private static final long CHECKPOINT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
-     * Time for another node to store the failure of a consumer that has moved here, and for this
-     * node to see it.
+     * How long a join waits if its consumer has moved here from another node, and may have failed
+     * there. In this time, the other node stores the failure, and this node reads it.
      */
     private static final long FAILURE_REPORT_MILLIS = 3 * POLL_INTERVAL_MILLIS;
 
@@ -101,12 +101,10 @@ final class LocalGroupCoordinator {
 
     private long savedAt;
 
-    /**
-     * The member that the last join replaced, and whether another node may still report its
-     * failure.
-     */
+    /** The member that the last join has replaced, or null. */
     private @Nullable Member predecessor;
 
+    /** True if another node may still report a failure of the {@link #predecessor}. */
     private boolean awaitsFailureReport;
 
     /** True if the last join has replaced the filter with an older filter. */
@@ -367,7 +365,10 @@ final class LocalGroupCoordinator {
                         .apply(events, sender);
     }
 
-    /** Keeps a member from parking, and thereby learning of, a stream that it may not read. */
+    /**
+     * Throws if a rejected event lies outside the group's prefixes. Otherwise, a member could park
+     * a stream that it may not read, and then learn of that stream from the parked streams.
+     */
     private static void requireSelected(List<RejectedEvent> rejected, ConsumerGroup group)
             throws GroupException {
         for (RejectedEvent each : rejected) {
@@ -472,7 +473,10 @@ final class LocalGroupCoordinator {
         return mailbox.isEmpty() && members.isEmpty() && leaving.isEmpty() && !awaitsAbsentMember();
     }
 
-    /** Returns true for an absent member of this node, which no other node may ever remove. */
+    /**
+     * Returns true if an absent member of this node is still in the stored state. This coordinator
+     * must keep running until that member expires, because other nodes might never remove it.
+     */
     private boolean awaitsAbsentMember() {
         ConsumerGroup group = stream.group();
         return !isClosing
@@ -608,7 +612,12 @@ final class LocalGroupCoordinator {
         return withPositionsOf(member, group, _ -> true);
     }
 
-    /** Reads the checkpoints first, so that none passes a stream whose rejoining is not stored. */
+    /**
+     * Applies a member's progress in the chosen partitions. The member advances concurrently, so
+     * its checkpoints are read before the progress of its failed streams. In the other order, a
+     * checkpoint could pass events of a stream that has just rejoined, while the stored state keeps
+     * the stream's old cursor.
+     */
     private ConsumerGroup withPositionsOf(
             GroupMember member, ConsumerGroup group, Predicate<Integer> isChosen) {
         if (!trial.allowsProgress(member, group)) {
@@ -648,7 +657,8 @@ final class LocalGroupCoordinator {
         Unacknowledged events = member.unacknowledged(group.generation());
         ConsumerGroup next = group;
         List<StreamProgress> streams = member.streamProgress(group.generation());
-        // A rejection or release that has rewound a partition has already reported on the page.
+        // Omits the partitions that a rejection or a release has restarted. There, the consumer has
+        // reported the page's outcome, so the page does not count as failed.
         Map<Integer, Long> ends = ofRounds(member.rounds(), group, events.ends());
         for (Receipt receipt : member.receipts(group.generation())) {
             int id = receipt.partitionId();
@@ -693,8 +703,9 @@ final class LocalGroupCoordinator {
     }
 
     /**
-     * Returns a member's checkpoints that belong to the group's current parking epochs. Reads the
-     * member's epochs first, because they can concurrently catch up with the group's.
+     * Returns a member's checkpoints that belong to the group's current parking epochs. The member
+     * can adopt a new epoch at any time, so its epochs are read before its checkpoints. In the
+     * other order, an outdated checkpoint could appear to belong to the new epoch.
      */
     private static Map<Integer, Long> ofThisRound(
             GroupMember member, ConsumerGroup group, Supplier<Map<Integer, Long>> positions) {

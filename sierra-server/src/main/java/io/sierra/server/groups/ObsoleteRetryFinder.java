@@ -23,15 +23,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the waiting streams whose failed event has been deleted, or is excluded by a new filter.
- * Reading each event periodically would keep cold storage busy. An event is therefore read once,
- * because a repair leaves no tombstone, and again after each new tombstone or filter. Confined to
- * the group's thread.
+ * Confined to the group's thread.
+ *
+ * <p>Reading each event periodically would keep cold storage busy, so an event is read again only
+ * after a new tombstone or a new filter. The first read takes place even without a tombstone,
+ * because a repair removes events without leaving one.
  */
 final class ObsoleteRetryFinder {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int READS_PER_CHECK = 2_000;
 
-    /** A retry within this time also finds the deletion. */
+    /** A stream that is due within this time is not checked, because its retry finds a deletion. */
     private static final long SOON_MILLIS = 20_000;
 
     private final Node node;
@@ -39,7 +41,9 @@ final class ObsoleteRetryFinder {
     private final ConsumerClock clock;
     private final Map<Integer, Pass> passes = new HashMap<>();
 
-    /** Null while the previous filter may return. */
+    /**
+     * The group's filter; null during a trial or a rollback, when the previous filter may return.
+     */
     private Group.@Nullable Filter filter;
 
     private long dueNanos;

@@ -42,10 +42,17 @@ final class ReasonWriter {
     private static final Logger LOG = LoggerFactory.getLogger(ReasonWriter.class);
     private static final int MAX_ATTEMPTS = 5;
 
-    /** Well below the hour for which the cleanup keeps a record that no group refers to. */
+    /**
+     * The age up to which a record is reused even if the group does not refer to it. The cleanup
+     * keeps an unreferenced record for an hour, so this age must be well below an hour.
+     */
     private static final long REUSE_MILLIS = TimeUnit.MINUTES.toMillis(15);
 
-    /** Further reasons for one event are stored only each time that its deliveries have doubled. */
+    /**
+     * After this many changes of an event's reason, a new reason is stored only if the number of
+     * earlier deliveries is a power of two, such as 16 or 32. The reason of a {@code PARK} is
+     * exempt.
+     */
     private static final int MAX_REVISIONS = 8;
 
     /** Reading one record takes time in proportion to the size of the record's transaction. */
@@ -133,7 +140,11 @@ final class ReasonWriter {
         return items.stream().gather(Gatherers.windowFixed(maxSize)).toList();
     }
 
-    /** The append fails after any new tombstone, so no reason follows its event's erasure. */
+    /**
+     * Prepares the append of the new reasons. The append expects the current version of the
+     * partition's tombstone stream, so it fails after any new tombstone. A reason is therefore
+     * never stored after its event has been erased.
+     */
     private Optional<Batch> prepare(int id, List<RejectedEvent> events) throws IOException {
         long end = reader.watermark(id);
         long tombstone = reader.streamVersion(Erasure.STREAM, Erasure.keyOf(id), end);

@@ -39,7 +39,10 @@ record RejectedEvent(
         return new RejectedEvent(request, event, OptionalLong.of(sequence));
     }
 
-    /** Reads the events of a page, except the retries, which are known even if they are deleted. */
+    /**
+     * Reads the rejected events of a page. A retry needs no read, because the page already has its
+     * stream and version, even if the event has since been deleted.
+     */
     static List<RejectedEvent> readAll(RejectedPage page, boolean mayBeUnavailable, Node node)
             throws GroupException, IOException {
         Map<Map.Entry<Integer, Long>, Unacknowledged.Event> retries = new HashMap<>();
@@ -65,7 +68,10 @@ record RejectedEvent(
         return events;
     }
 
-    /** Like {@link #read}, but an unavailable partition only makes its page be delivered again. */
+    /**
+     * Like {@link #read}, but returns a rejection without an event if the partition is unavailable.
+     * The request then succeeds, and the page's events of that partition are delivered again.
+     */
     static RejectedEvent readIfAvailable(Rejection request, Node node) {
         try {
             return read(request, node);
@@ -99,7 +105,11 @@ record RejectedEvent(
         return found.isPresent() ? found.get() : ofDeleted(request, reader);
     }
 
-    /** Resumes the stream of a deleted event at once, if the tombstones identify that stream. */
+    /**
+     * Describes a rejected event that no longer exists. If exactly one trim covers the event, that
+     * tombstone names the stream, which then resumes without a delay. Otherwise, the stream is
+     * unknown, and the result has no event.
+     */
     private static RejectedEvent ofDeleted(Rejection request, EventReader reader)
             throws IOException {
         int id = request.partitionId();

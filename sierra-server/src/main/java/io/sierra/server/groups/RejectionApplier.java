@@ -16,8 +16,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Combines an acknowledgement and its rejections into one state, so that no stored checkpoint
- * passes a rejected event whose stream has no cursor of its own.
+ * Combines an acknowledgement and its rejections into one state. For example, a member acknowledges
+ * sequences 10 to 19, and rejects 12. The checkpoint moves to 20, and in the same change the stream
+ * of event 12 gets its own cursor at 12. With two changes, a crash between them would lose event
+ * 12.
  *
  * <p>A rejection takes effect only if its own acknowledgement passes the event. A repeated or
  * outdated request therefore counts no delivery. Use one instance for one change.
@@ -44,7 +46,10 @@ final class RejectionApplier {
     /** The events that have reached the delivery limit in this change. */
     private final List<Unacknowledged.Event> exhausted = new ArrayList<>();
 
-    /** The further streams that fit. Without room, a rejection holds back its whole partition. */
+    /**
+     * How many more failed streams the group can store. Without room, a rejection holds back its
+     * whole partition.
+     */
     private long room;
 
     /** Takes the states before and after the acknowledgement. */
@@ -200,7 +205,9 @@ final class RejectionApplier {
     private static Attempts attemptsAfter(RejectedEvent rejected, Attempts earlier, Sender sender) {
         int failures = earlier.failures();
         int uncounted = earlier.uncounted();
-        // For example, a handler has timed out, and then reports the failure of the same delivery.
+        // If the member's departure has already counted as a crash, the rejection does not count
+        // again. For example, a handler times out, and then reports the failure of the same
+        // delivery.
         boolean isRecorded = sender == Sender.DEPARTED && earlier.crashes() > 0;
         if (!isRecorded && rejected.request().hasDelay()) {
             uncounted = Math.min(uncounted + 1, FailedStreamCodec.MAX_UNCOUNTED);

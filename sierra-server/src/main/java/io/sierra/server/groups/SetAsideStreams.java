@@ -37,7 +37,7 @@ public final class SetAsideStreams {
     private static final Logger LOG = LoggerFactory.getLogger(SetAsideStreams.class);
     private static final int PAGE_STREAMS = 1_000;
 
-    /** Approximate memory use of a group's summary , excluding its name. */
+    /** Approximate memory use of a group's summary, excluding its name. */
     private static final int ENTRY_BYTES = 200;
 
     private final Node node;
@@ -207,7 +207,8 @@ public final class SetAsideStreams {
 
     private static Needed neededBy(GroupStateStream stream) {
         Needed needed = new Needed(new HashMap<>());
-        // An older filter unparks the events that it does not select, without handling them.
+        // During a rollback, the older filter can unpark events that it does not select, without
+        // handling them. The saved newer filter still needs those events, so its streams count too.
         for (ConsumerGroup group :
                 Arrays.asList(stream.group(), stream.options().history().saved())) {
             for (int id = 0; group != null && id < group.partitions().size(); id++) {

@@ -80,7 +80,10 @@ final class FailedStreamReader {
         }
     }
 
-    /** Tries the stored version first, which saves a search if its event is at the cursor. */
+    /**
+     * Scans from the stored version first. If the first event found lies beyond the cursor, that
+     * version may be too high, so the method searches for a safe version and scans again.
+     */
     private void readWith(PartitionKey key) throws IOException {
         isVersionSafe = version == 0;
         scan(key);
@@ -129,7 +132,8 @@ final class FailedStreamReader {
     private boolean tryChoose(EventView event) {
         boolean isSuspect = next < stream.attempts().suspectsEnd();
         StreamProgress progress = progressAt(next + 1, version + 1);
-        // The outcome of a slow retry arrives after its hold, and must adjust the retry window too.
+        // A retry with a slow handler is held, and its outcome arrives when the held event is
+        // delivered again. That delivery therefore adjusts the retry window, like any other retry.
         boolean adjustsWindow =
                 isProbe() || (stream.state() == FailedStream.State.HELD && chosenEvents == 0);
         if (!batch.tryAdd(

@@ -34,8 +34,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InFlightTracker {
     /**
-     * Progress that triggers a checkpoint. A filtered-out event counts as 1, and an acknowledged
-     * event counts as this full amount.
+     * The progress after which a member's checkpoints are worth storing. A filtered-out event
+     * counts as 1, and an acknowledged event counts as this full amount. One acknowledged event is
+     * therefore enough, and so are 1,000 filtered-out events.
      */
     static final long CHECKPOINT_THRESHOLD = 1000;
 
@@ -239,7 +240,11 @@ public final class InFlightTracker {
         OBSOLETE
     }
 
-    /** Checks a retry that was chosen earlier, or for null a new event. */
+    /**
+     * Returns whether an event may be sent now.
+     *
+     * @param retry a retry that was chosen earlier, or null for a new event
+     */
     public synchronized Readiness readinessOf(@Nullable RetriedEvent retry) {
         if (retry != null && !isOpen(retry)) {
             return Readiness.OBSOLETE;

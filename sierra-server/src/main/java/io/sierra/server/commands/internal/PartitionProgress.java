@@ -20,10 +20,13 @@ final class PartitionProgress {
     /** The stored state, plus the {@link #unstored} progress. */
     RedeliveryFilter redelivery = RedeliveryFilter.PLAIN;
 
-    /** By stream id. */
+    /** The progress of failed streams that the group has not stored yet, by stream id. */
     final Map<String, StreamProgress> unstored = new LinkedHashMap<>();
 
-    /** First cursor after the partition was rewound; earlier cursors cannot advance it. */
+    /**
+     * The first cursor that was sent after the partition's reader last restarted. Acknowledging an
+     * earlier cursor does not advance the partition.
+     */
     long firstCursor;
 
     PartitionProgress(int id) {
@@ -34,7 +37,11 @@ final class PartitionProgress {
         return acknowledged < redelivery.suspectsEnd();
     }
 
-    /** Moves a stream's cursor. The stream rejoins if the reader has withheld no later event. */
+    /**
+     * Moves a failed stream's cursor. If the cursor reaches the position of the partition's reader,
+     * no withheld event remains. The stream then <i>rejoins</i>: the partition's reader delivers
+     * its further events.
+     */
     void advance(StreamProgress progress) {
         apply(progress.next() >= next ? progress.rejoining() : progress);
     }

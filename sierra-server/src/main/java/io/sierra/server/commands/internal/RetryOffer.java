@@ -25,7 +25,12 @@ public record RetryOffer(
         boolean startsWithLongestDue) {
     static final RetryOffer NONE = new RetryOffer(Map.of(), 0, 0, 0, false, false, false);
 
-    /** A partition's streams, and the sequence from which its reader has withheld no event. */
+    /**
+     * The failed streams of one partition.
+     *
+     * @param end the position of the partition's reader. Retries deliver the events that the reader
+     *     has withheld before this sequence
+     */
     public record Partition(FailedStreams streams, long end) {}
 
     /** The new events with which a batch of retries competes. */
@@ -61,7 +66,11 @@ public record RetryOffer(
                 startsWithLongestDue);
     }
 
-    /** Returns the part of a page or a window that new events must leave to the retries. */
+    /**
+     * Returns how many of the {@code events} of a page or a window are reserved for retries.
+     * Resuming streams get half. Without such streams, the share is {@code probes}, but at most
+     * half.
+     */
     public long shareOf(long events) {
         return hasResuming ? events / 2 : Math.min(probes, events / 2);
     }

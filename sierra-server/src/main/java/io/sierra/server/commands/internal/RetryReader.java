@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 public final class RetryReader {
     private static final Logger LOG = LoggerFactory.getLogger(RetryReader.class);
 
-    /** The end of a partition to leave out. No watermark reaches this value. */
+    /** Passed as a partition's end to exclude the partition, because no watermark reaches it. */
     public static final long UNREADABLE = Long.MAX_VALUE;
 
     private static final long MAX_UNREADABLE_STREAM_MILLIS = 300_000;
@@ -183,7 +183,10 @@ public final class RetryReader {
         }
     }
 
-    /** Reads streams in order, until the batch has the size that is the next stream's limit. */
+    /**
+     * Reads due streams in order. {@code limits} returns the size up to which a stream may fill the
+     * batch, and reading stops at the first stream that finds no room.
+     */
     private void readStreams(
             Queue<Head> heads, ToLongFunction<FailedStream> limits, IntToLongFunction ends)
             throws SharedThreads.InArchiveException {
@@ -236,7 +239,8 @@ public final class RetryReader {
         if (unreadable.isEmpty()) {
             LOG.warn("cannot read stream {} for a retry: {}", stream, cause.getMessage());
         }
-        // The more streams are unreadable, the longer it takes to reach the streams behind them.
+        // Each failed read also pauses the partition. A stream's pause therefore grows with the
+        // number of unreadable streams, so that the readable streams after them get their turn.
         long pauseMillis =
                 Math.min(
                         4 * UNREADABLE_PARTITION_MILLIS * (unreadable.size() + 1),

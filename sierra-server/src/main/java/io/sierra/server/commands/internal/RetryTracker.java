@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  * {@link InFlightTracker}.
  */
 final class RetryTracker {
-    /** Further retries wait for the group, because each token repeats the unstored progress. */
+    /**
+     * With more unstored streams than this, retries wait until the group has stored the progress.
+     * Each token repeats all unstored progress, so this limit bounds the size of a token.
+     */
     private static final int MAX_UNSTORED_STREAMS = 1_024;
 
     /** The unacknowledged retries, by cursor. */

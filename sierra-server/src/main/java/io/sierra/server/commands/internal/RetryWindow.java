@@ -5,10 +5,15 @@ import java.util.concurrent.TimeUnit;
 /**
  * Decides how many failed events one member retries at a time. The window starts at one event, and
  * is never more than twice the previous batch. While new events wait, a failure at least halves the
- * window. Not thread-safe.
+ * window. For example, successful batches grow to 1, 2, 4 and 8 retries. If only three of those 8
+ * succeed, the next batch has 3. Not thread-safe.
  */
 public final class RetryWindow {
-    /** Keeps a fast consumer from waiting for a stored rejection with each page. */
+    /**
+     * How long retries yield to new events after a batch in which every retry has failed. Without
+     * this pause, each page of a fast consumer would have a failing retry, and the consumer would
+     * wait each time until the rejection is stored.
+     */
     private static final long FAILURE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** How long the failing retries of an otherwise idle member may delay the next new event. */
@@ -46,7 +51,11 @@ public final class RetryWindow {
         return startsWithLongestDue;
     }
 
-    /** Lets failing first retries alternate with the stream that has been due the longest. */
+    /**
+     * Chooses how the next batch starts. First retries normally come first, so a steady flow of new
+     * failures could starve the older streams. While first retries keep failing, every second batch
+     * therefore starts with the stream that has been due the longest.
+     */
     void takeTurn(boolean hasFirstRetryFailed) {
         startsWithLongestDue = hasFirstRetryFailed && !startsWithLongestDue;
     }

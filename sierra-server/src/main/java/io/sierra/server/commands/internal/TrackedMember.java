@@ -108,7 +108,10 @@ public abstract class TrackedMember implements GroupMember {
                 prefixes.joined());
     }
 
-    /** Returns a filter minus the events that only groups omit, whatever their prefix. */
+    /**
+     * Narrows a filter so that it excludes the server's records that a subscription may receive but
+     * a group may not. These records are excluded even if the group's prefix selects them.
+     */
     public static EventFilter withoutServerState(EventFilter wanted) {
         EventNames states = new EventNames(Groups.STATE_NAMES);
         byte[] streamId = new byte[StreamId.MAX_LENGTH_BYTES];
@@ -119,7 +122,8 @@ public abstract class TrackedMember implements GroupMember {
                     Reader.GROUP.omits(kind)
                             && !Reader.SUBSCRIPTION.omits(kind)
                             && (kind != SystemStreamKind.GROUP || states.contain(event));
-            // Otherwise the trims that a group's retries cause would become work for its members.
+            // Retries add records to a group's stream, which the server trims. The tombstones of
+            // those trims are omitted, or retries would create further events for the members.
             Erasure tombstone =
                     kind == SystemStreamKind.ERASED ? EventViews.tombstoneOf(event) : null;
             return !isOmitted
@@ -240,8 +244,8 @@ public abstract class TrackedMember implements GroupMember {
     @Override
     public Map<Integer, Long> givenUp(long generation) {
         Snapshot now = tracker.snapshot();
-        // An instruction that is still queued may reclaim a partition, which two members would then
-        // read.
+        // A queued instruction may return a revoked partition to this member. No partition is given
+        // up until all instructions are applied, or two members could read it.
         return now.generation() == generation && now.instructions() == sentInstructions
                 ? now.givenUp()
                 : Map.of();

@@ -99,7 +99,9 @@ public record ConsumerGroup(
         return members.stream().filter(known -> known.id().equals(id)).findAny().orElse(null);
     }
 
-    /** Returns the number of unacknowledged events, given the end of each partition. */
+    /**
+     * Sums the lag of all partitions. {@code ofPartition} takes a partition id and its checkpoint.
+     */
     public long lag(ToLongBiFunction<Integer, Long> ofPartition) {
         long lag = 0;
         for (int id = 0; id < partitions.size(); id++) {
@@ -139,7 +141,10 @@ public record ConsumerGroup(
         return partitionsToMove(member, StreamHolds.NONE);
     }
 
-    /** Omits the partitions of held streams, and chooses other partitions instead. */
+    /**
+     * Like {@link #partitionsToMove(UUID)}, but the member keeps the partitions in which it holds a
+     * stream, and gives up other partitions instead.
+     */
     public Set<Integer> partitionsToMove(UUID member, StreamHolds holds) {
         Set<Integer> degraded = degraded();
         Set<Integer> found = new HashSet<>();
@@ -269,7 +274,11 @@ public record ConsumerGroup(
         return with(members, moved);
     }
 
-    /** Applies a late acknowledgement, also from a former owner. Never shortens a later retry. */
+    /**
+     * Applies a late acknowledgement, which may come from a former owner. Only the checkpoint
+     * moves, so a retry still starts at its stream's cursor. The acknowledgement is ignored if the
+     * consumer has skipped failed streams, and the set of failed streams has changed since.
+     */
     public ConsumerGroup moved(Receipt receipt) {
         PartitionState partition = partitions.get(receipt.partitionId());
         return receipt.skipsOnly(partition.failed())
@@ -362,8 +371,9 @@ public record ConsumerGroup(
     }
 
     /**
-     * Returns true if so many streams are delayed that rejections must not park them. Includes the
-     * streams whose delay an operator has just ended, and the held retries.
+     * Returns true if at least 100 streams are delayed. So many failures suggest an outage rather
+     * than poison events, so the delivery limit parks no rejected event. A stream still counts
+     * after an operator has ended its delay, and while its retry is held.
      */
     public boolean isInOutage() {
         long requested =
@@ -435,7 +445,11 @@ public record ConsumerGroup(
                 : partition.with(failures.blaming(event, nowMillis + delay));
     }
 
-    /** Marks a departing member's retry as a suspect, or if it was the sole event, as failed. */
+    /**
+     * Records that a member has departed without acknowledging a retry. If the retry was the
+     * member's only unacknowledged event, it counts as a failed delivery. Otherwise, the event
+     * becomes a suspect, and is delivered alone next time.
+     */
     public ConsumerGroup suspecting(
             RetriedEvent event, boolean isSole, long nowMillis, long backoffMillis) {
         PartitionState partition = partitions.get(event.partitionId());
@@ -452,7 +466,9 @@ public record ConsumerGroup(
         long delay =
                 RedeliveryBackoff.delayMillis(
                         backoffMillis, stream.attempts().crashes() + 1, maxDeliveries);
-        // One lost redelivery must not end a hold, because the member has the event's outcome.
+        // A held event is redelivered so that the consumer can report its outcome. If the first
+        // redelivery is lost, the consumer still has that outcome, so the hold continues and the
+        // event only becomes a suspect.
         boolean keepsHold =
                 stream.state() == State.HELD && stream.attempts().suspectsEnd() <= event.sequence();
         FailedStream next =

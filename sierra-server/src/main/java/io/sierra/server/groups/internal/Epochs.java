@@ -1,9 +1,12 @@
 package io.sierra.server.groups.internal;
 
 /**
- * Converts between epochs and times. An epoch fences outdated acknowledgements, so an epoch only
- * has to grow. The stored format has one number for an epoch and the time of its failure or retry,
- * and nodes of every release preserve that number. Fencing stays correct with any clock.
+ * Converts between epochs and times. The stored format has one number for both an epoch and the
+ * time of its failure or retry, and nodes of every release preserve that number.
+ *
+ * <p>An epoch fences outdated acknowledgements, so it only has to grow. For example, a failure at
+ * time 5,000 gets epoch 5,000. If the clock then goes back to 4,000, the next failure gets epoch
+ * 5,001. The recorded time is then inexact, but fencing stays correct.
  */
 public final class Epochs {
     private Epochs() {}
@@ -18,7 +21,9 @@ public final class Epochs {
         return Math.max(millis, minEpoch);
     }
 
-    /** Returns the recorded time, which each later epoch postpones by a millisecond. */
+    /**
+     * Returns the recorded time. Each increment of the epoch makes this time a millisecond later.
+     */
     static long millisOf(long epoch) {
         return epoch;
     }

@@ -8,6 +8,10 @@ import org.jspecify.annotations.Nullable;
  * released. The partition's checkpoint passes the stream's events, which are delivered from this
  * cursor instead. Each rejection creates a new instance; {@link State} lists all other transitions.
  *
+ * <p>For example, a stream has events at sequences 4 and 9, and a member rejects event 4. The
+ * checkpoint moves on to 20, while the cursor stays at 4. After a successful retry, event 9
+ * follows. The stream then <i>rejoins</i> its partition, which means that this record is removed.
+ *
  * @param version the stream version at the cursor, or a lower version
  * @param sequence the partition sequence from which the stream's events are unacknowledged
  * @param epoch grows with each rejection, which voids the acknowledgements in flight
@@ -84,7 +88,10 @@ public record FailedStream(
     }
 
     /**
-     * The unsuccessful deliveries of the event at the cursor, excluding releases.
+     * The unsuccessful deliveries of the event at the cursor, excluding releases. For example,
+     * after a crash, a rejection with {@code DELAY} and another crash, {@code rejections} is 2,
+     * {@code uncounted} is 1, and {@code crashes} is 1. Two of the three deliveries count as
+     * failures.
      *
      * @param rejections the deliveries up to the last rejection, however they ended
      * @param uncounted those of the {@code rejections} that the delivery limit ignores
@@ -177,7 +184,10 @@ public record FailedStream(
         return isDue && state != State.HELD ? to(State.HELD, nowMillis, attempts) : this;
     }
 
-    /** Ends a hold without an outcome, so a rejected event is a due retry again. */
+    /**
+     * Ends a hold without counting a success or a failure. If the event was rejected before, its
+     * retry is due again. Otherwise, the event is released.
+     */
     public FailedStream withoutHold() {
         if (state != State.HELD) {
             return this;
@@ -216,8 +226,13 @@ public record FailedStream(
     }
 
     /**
-     * Records that a member has ended with only the event at the cursor. In an outage, the event's
-     * rejections do not count. A released event pauses its member, like a new event.
+     * Records that a member has ended with only the event at the cursor, and parks the stream at
+     * the delivery limit. In an outage, only the crashes since the last rejection count toward that
+     * limit.
+     *
+     * <p>Below the limit, the event waits until {@code retryMillis}. A released or held event
+     * pauses its whole member until then, as a new event would. Any other event delays only its
+     * stream.
      */
     public FailedStream crashed(int maxDeliveries, boolean isOutage, long retryMillis) {
         Attempts more = attemptsWith(attempts.crashes + 1, sequence);

@@ -150,7 +150,12 @@ public final class FailedStreams {
                 .orElse(null);
     }
 
-    /** The due streams form one range, with the ranks from {@code ~now} to {@code now}. */
+    /**
+     * Returns a stream's sort key: its due time, or {@code ~dueMillis} if the stream has priority.
+     * The due streams thus form one range, from {@code ~now} to {@code now}. For example, at time
+     * 100, first retries that were due at 90 and 80 have the ranks -91 and -81. Both precede a
+     * second retry that was due at 70, with rank 70.
+     */
     private static long rankOf(FailedStream stream) {
         return stream.hasPriority() ? ~stream.dueMillis() : stream.dueMillis();
     }
@@ -219,7 +224,10 @@ public final class FailedStreams {
                         changed.plus(id));
     }
 
-    /** Returns equal streams, from which {@link #changedSince} is as fast as the change itself. */
+    /**
+     * Returns an equal instance that starts a new list of changed ids. Given that instance, {@link
+     * #changedSince} examines only the listed ids instead of all streams.
+     */
     public FailedStreams settled() {
         return changed.isEmpty()
                 ? this

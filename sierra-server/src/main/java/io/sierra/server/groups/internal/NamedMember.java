@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 public interface NamedMember extends GroupMember {
     /**
      * Returns the high bits of a consumer's member ids. They distinguish the consumer from a
-     * subscriber of the same name, without a field that an older release would drop from the state.
+     * subscriber of the same name. A separate field would not work, because an older release would
+     * drop it from the state.
      */
     static long idPrefixOf(String consumer) {
         return UUID.nameUUIDFromBytes(consumer.getBytes(UTF_8)).getMostSignificantBits();

@@ -48,7 +48,10 @@ public record PartitionFailures(
         return failed.all().stream().mapToLong(FailedStream::sequence).reduce(next, Math::min);
     }
 
-    /** Returns true if the blamed event was rejected, which unlike a crash leaves no suspects. */
+    /**
+     * Returns true if the blamed event was rejected, and false if its member crashed. A crash makes
+     * the event a suspect, whereas a rejection does not.
+     */
     public boolean blamesRejection() {
         return suspectsEnd <= blamed;
     }
@@ -60,7 +63,8 @@ public record PartitionFailures(
 
     /** Marks the events before sequence {@code end} as suspected poison events. */
     public PartitionFailures suspecting(long end) {
-        // The rejections of an event that has held back its partition must not become crashes.
+        // The deliveries of a suspect count as crashes. If a rejected event becomes a suspect, its
+        // count restarts, so that its rejections do not count toward the delivery limit.
         int kept = blamesRejection() && end > blamed ? 0 : deliveries;
         return new PartitionFailures(epoch + 1, Math.max(suspectsEnd, end), blamed, kept, failed);
     }

@@ -59,7 +59,15 @@ public record PartitionState(long next, @Nullable UUID owner, PartitionFailures 
         return streams.isEmpty() ? this : with(failed().changing(streams, change));
     }
 
-    /** Fences the previous owner, which may have passed a stream that the next owner resumes. */
+    /**
+     * Assigns the partition. If the owner changes while the partition has failed streams, the holds
+     * end and a new parking epoch starts. The group then ignores the previous owner's checkpoints.
+     *
+     * <p>For example, the previous owner has read up to sequence 20, and has skipped event 15
+     * because its stream was delayed. The next owner starts at the stored checkpoint 10, where that
+     * stream catches up and loses its own cursor. A late checkpoint of 20 would now pass event 15,
+     * which no member has handled.
+     */
     PartitionState ownedBy(@Nullable UUID newOwner) {
         PartitionState partition =
                 new PartitionState(next, newOwner, failures.withoutCaughtUp(next));

@@ -8,7 +8,8 @@ package io.sierra.server.groups.internal;
  */
 public record Receipt(int partitionId, long next, long parking) {
     /**
-     * Returns a digest of the withheld streams; 0 for none. Only older releases use the low half.
+     * Returns a digest of the withheld streams, or 0 if there are none. The digest is in the high
+     * 32 bits. Only older releases use the low 32 bits.
      */
     public static long parkingOf(FailedStreams streams) {
         return (long) streams.digest() << Integer.SIZE;

@@ -5,17 +5,31 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays the next delivery of an event that has failed. Unless a rejection has parked the event's
- * stream, the whole member waits, so that an outage of its handler uses up the deliveries of only
- * one event at a time.
+ * Delays the next delivery of an event that has failed. The delay doubles with each failure, up to
+ * 16 times the first delay.
+ *
+ * <p>After a rejection, normally only the event's stream waits. After a crash on a new event, the
+ * whole member waits. If an outage makes the handler crash on every event, the member thus uses up
+ * the deliveries of only one event at a time.
  */
 public final class RedeliveryBackoff {
     private static final int MAX_DOUBLINGS = 4;
 
-    /** The least factor before the last delivery, so that a low limit survives an outage too. */
+    /**
+     * The delay before an event's last delivery is at least this multiple of the first delay, so
+     * that even a low limit outlasts a short outage. For example, with a limit of 3 and a first
+     * delay of one second, the delays after crashes are 1 and 5 seconds instead of 1 and 2.
+     */
     private static final int LAST_FACTOR = 5;
 
-    /** The outage that a rejected event survives with the default first delay or a longer one. */
+    /**
+     * How long a rejected event waits before its last delivery, so that a shorter outage does not
+     * park the event. For example, with a limit of 4 and the default first delay of one second, the
+     * delays are 1 second, 2 seconds and 10 minutes.
+     *
+     * <p>A first delay below one second shortens this wait to {@link #OUTAGE_FACTOR} times that
+     * delay. If the usual backoff is longer than this wait, the usual backoff applies.
+     */
     private static final long OUTAGE_MILLIS = 600_000;
 
     private static final int OUTAGE_FACTOR = 600;
@@ -64,8 +78,8 @@ public final class RedeliveryBackoff {
     }
 
     /**
-     * Returns true if a partition pauses its owner. Ignores a time that only a wrong clock
-     * explains.
+     * Returns true if a partition pauses its owner. A retry time that lies more than twice the
+     * longest delay ahead must come from a wrong clock, and is ignored.
      */
     public static boolean pauses(
             PartitionFailures failures, ConsumerGroup group, long firstMillis, long nowMillis) {

@@ -14,8 +14,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the cursor of a failed stream in the stream index. The index needs a partition key, which a
- * group does not store, and a version, which a data loss can make too high.
+ * Finds the cursor of a failed stream in the stream index. A lookup needs the stream's partition
+ * key and a version. A group does not store the key, and the stored version can be too high after a
+ * data loss, so this class can search for both.
  *
  * @param watermark the partition's watermark, as of which all reads take place
  */

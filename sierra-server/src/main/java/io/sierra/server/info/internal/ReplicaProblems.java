@@ -129,7 +129,9 @@ public final class ReplicaProblems {
     }
 
     /**
-     * Returns true if the other replicas of a node's partitions are all online, and are quorums.
+     * Returns true if a node's data can be discarded safely. In each of the node's partitions, all
+     * other replicas must be online, and must form a quorum. For example, both other replicas of
+     * three suffice, but the other replica of two does not.
      */
     public boolean isRedundant(ClusterStatus status, int node) {
         return status.partitions().stream()
@@ -152,7 +154,10 @@ public final class ReplicaProblems {
                 .count();
     }
 
-    /** A node whose bucket cannot be opened does not know the voters. */
+    /**
+     * Returns the voters, or the planned replicas if the reporting node does not know the voters.
+     * That happens if the node cannot open the partition's bucket.
+     */
     private static List<Integer> votersOf(Partition partition) {
         return partition.voters().isEmpty() ? partition.wanted() : partition.voters();
     }

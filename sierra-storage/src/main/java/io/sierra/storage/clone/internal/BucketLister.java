@@ -80,7 +80,11 @@ public final class BucketLister {
         }
     }
 
-    /** Throws unless the bucket's state is complete without the files that an image omits. */
+    /**
+     * Throws if the bucket is loading, has failed, is removing partitions or is being healed. An
+     * image omits the files that record unfinished work, so the receiver could not complete that
+     * work.
+     */
     private HealableBucket requireSteady() throws IOException {
         HealableBucket open = HealableBucket.of(bucket);
         if (open == null || open.store().failure() != null) {

@@ -88,8 +88,8 @@ public record CloneDirectory(Device device) {
     }
 
     /**
-     * Returns a view whose root is this directory. Index checksums depend on the path of the
-     * bucket.
+     * Returns a view whose root is this directory. Index checksums depend on the bucket's path, so
+     * the files must be verified under the paths that they will have in the store.
      */
     private Device contents() {
         UnaryOperator<String> physical = path -> path.isEmpty() ? PATH : PATH + "/" + path;

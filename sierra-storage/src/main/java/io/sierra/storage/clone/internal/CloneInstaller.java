@@ -41,7 +41,8 @@ public record CloneInstaller(CloneSource source, String clockState) {
             try {
                 install(device);
             } finally {
-                // Also after a failure, which every later attempt would probably repeat.
+                // The clone is deleted even after a failure, because another attempt to install it
+                // would probably fail too.
                 new CloneDirectory(device).delete();
             }
         });

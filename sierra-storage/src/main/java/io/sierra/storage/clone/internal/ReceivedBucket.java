@@ -96,8 +96,8 @@ public final class ReceivedBucket {
     }
 
     /**
-     * Makes the deletions of an earlier process durable, which may have been killed before its
-     * sync.
+     * Syncs the bucket's directories. An earlier process may have been killed between a deletion
+     * and its sync, so the deleted file could otherwise return after a power loss.
      */
     public void syncDirectories() throws IOException {
         List<String> names = new ArrayList<>(tree.numberedDirectories());

@@ -52,7 +52,10 @@ final class BucketHealer {
     private final HealingContext context;
     private final SegmentTasks tasks;
 
-    /** For each offline partition, its count of failures when their causes were searched. */
+    /**
+     * For each offline partition, its count of failures when its tasks were last created. A higher
+     * count means a new failure, which may need further tasks.
+     */
     private final Map<Integer, Integer> handledFailureCounts = new HashMap<>();
 
     /**
@@ -192,7 +195,11 @@ final class BucketHealer {
                 : RollPolicy.WHEN_FULL;
     }
 
-    /** A log's end can be restored only from the segment in which recovery has lost that end. */
+    /**
+     * Returns true if recovery has lost the end of a log, and patching the open segment can restore
+     * that end. This works only in the segment in which the end was lost. If the checkpoint already
+     * marks a partition as corrupt, the loss lies in an earlier segment.
+     */
     private boolean canRestoreLogEnds(HealableBucket bucket, int open) throws IOException {
         if (source.notes().areLost()
                 || bucket.partitionIds().stream().noneMatch(bucket::hasUnknownEnd)) {
@@ -234,7 +241,8 @@ final class BucketHealer {
                         && ready.stream().allMatch(SegmentTask::isReadyWithoutChanges))) {
             return;
         }
-        // Without a rewrite, the cause may remain, and the bucket must not reopen continually.
+        // If no segment was rewritten, the cause may remain, and take the partition offline again.
+        // The next reopening then waits longer, so that the bucket does not reopen continually.
         boolean hasRewritten = ready.stream().anyMatch(task -> task.fetchedEntries >= 0);
         nextReopeningMillis =
                 context.now() + (hasRewritten ? RETRY_MILLIS : context.options().maxRetryMillis());
@@ -279,8 +287,9 @@ final class BucketHealer {
     }
 
     /**
-     * Returns false if the open segment is corrupt and must be sealed first, because only memory
-     * may have its promises.
+     * Returns false if the open segment is corrupt, and must be sealed before the bucket reopens.
+     * The corrupt range may have held a promise that now exists only in memory. Sealing stores that
+     * promise again, whereas reopening would lose it.
      */
     private boolean checkOpenSegment(HealableBucket bucket) throws IOException {
         int open = bucket.openSegment().number();

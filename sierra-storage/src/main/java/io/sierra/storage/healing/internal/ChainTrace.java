@@ -35,7 +35,10 @@ final class ChainTrace {
     /** For each fragment on the chain, its last index on the chain. */
     private final Map<ChainFragment, Long> kept = new HashMap<>();
 
-    /** The end of the entry that the chain demands next. That entry precedes {@link #offset}. */
+    /**
+     * The position at which the next entry to find must end. In the file, that entry lies before
+     * {@link #offset}.
+     */
     private Position position;
 
     private long offset;
@@ -68,8 +71,9 @@ final class ChainTrace {
             if (fragment == null) {
                 return continuesPredecessor();
             }
-            // The entries after the segment's end are originals of the next segment's carried
-            // entries.
+            // The last fragment may continue beyond the next segment's checkpoint. Those entries
+            // were uncommitted, and were carried over to the next segment. They were not replaced,
+            // so they are kept.
             kept.put(
                     fragment,
                     offset == scan.dataEnd() && !hasFetched
@@ -88,7 +92,9 @@ final class ChainTrace {
     }
 
     /**
-     * Ignores an older copy of the demanded entry, if the index points to a later, corrupt copy.
+     * Returns the fragment with an intact copy of the entry that ends at {@link #position}, or
+     * null. An entry can be stored twice. If the index points to a later copy that is corrupt, the
+     * result is null, so that healing restores the indexed copy.
      */
     private @Nullable ChainFragment findIntact(ScannedFrames in, long beforeOffset)
             throws IOException {
@@ -157,7 +163,8 @@ final class ChainTrace {
     }
 
     /**
-     * Returns the last fragment with a lower index than the demanded entry, which must follow it.
+     * Returns the last fragment that starts at a lower log index than the missing entry, or null.
+     * The missing entry must be placed after that fragment.
      */
     private @Nullable ChainFragment previousFragment() {
         for (ChainFragment fragment : scan.fragmentsOf(partitionId).reversed()) {
@@ -179,7 +186,11 @@ final class ChainTrace {
                 : previous.start();
     }
 
-    /** Cuts off the start of an expired run, as far as this replica has those entries. */
+    /**
+     * Removes the entries that this replica still has from the start of a fetched expired run. For
+     * example, if the run covers entries 5 to 9, and 5 and 6 are intact here, the result covers 7
+     * to 9.
+     */
     private EncodedEntry withoutIntactPart(EncodedEntry entry) throws IOException {
         if (entry.logIndex() == entry.lastLogIndex()) {
             return entry;
@@ -197,9 +208,12 @@ final class ChainTrace {
     }
 
     /**
-     * If the corruption spans two segments, only the index shows where the first segment ended. An
-     * entry without events goes to the first segment only if that file is missing, and so has
-     * space.
+     * Returns true if a fetched entry belongs to an earlier segment. If corruption covers both the
+     * end of one segment and the checkpoint of the next, only the index shows where the boundary
+     * was.
+     *
+     * <p>The index does not list an entry without events. Such an entry goes to the earlier segment
+     * only if that segment's file is missing, because only then is there certainly space for it.
      */
     private boolean belongsToPredecessor(FrameReader entry) throws IOException {
         if (predecessors.isEmpty()) {

@@ -175,12 +175,18 @@ public final class EntryDonor {
         return last;
     }
 
-    /** An expired run lacks the digests of its entries, but is always committed (rule X5). */
+    /**
+     * Returns true if an entry may be the requested one. An expired run lacks the digests of its
+     * individual entries. It matches any digest, because it has only committed entries (rule X5).
+     */
     private static boolean matches(FrameReader entry, Donors.Request request) {
         return entry.kind() == FrameKind.GONE || entry.digest() == request.digest();
     }
 
-    /** Applies rule X2, and omits the padding of an erased entry. */
+    /**
+     * Copies an entry without the contents that pending tombstones delete (rule X2), and without
+     * the padding of an erased entry.
+     */
     private EncodedEntry withoutErased(FrameReader frame, Erasures tombstones) {
         return frame.kind() == FrameKind.ERASED || tombstones.concernAny(frame)
                 ? eraser.copyWithout(frame, tombstones::erase, tombstones::expire)

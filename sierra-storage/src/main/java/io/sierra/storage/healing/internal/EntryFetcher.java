@@ -70,7 +70,9 @@ final class EntryFetcher {
     }
 
     /**
-     * An expired run may extend beyond the position, and is then identified by its term (rule X5).
+     * Returns true if an entry ends at a position of the local hash chain. An expired run may
+     * extend beyond the position, as a run of entries 5 to 9 does for entry 7. The run has no
+     * digest for entry 7, so the terms are compared instead (rule X5).
      */
     private boolean endsAt(EncodedEntry entry, Position end) {
         if (entry.partitionId() != partitionId || entry.kind() == FrameKind.LOST) {

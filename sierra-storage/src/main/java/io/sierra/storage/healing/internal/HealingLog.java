@@ -116,7 +116,8 @@ final class HealingLog {
     }
 
     /**
-     * Counts a rewrite before it starts, so that a disk which crashes the node reaches the limit.
+     * Counts a rewrite before it starts. If a faulty disk crashes the node during each rewrite, the
+     * node thus still reaches the daily limit.
      */
     void addRewrite(int segment) throws IOException {
         List<Rewrite> rewrites = new ArrayList<>(recentRewrites());

@@ -41,7 +41,10 @@ final class IndexGaps {
         return segments;
     }
 
-    /** Only the first sequence of an expired or lost run is indexed. */
+    /**
+     * Returns true if the frame at a location is an expired or lost run that reaches {@code end}.
+     * The index lists only the first sequence of such a run, so its other sequences are not a gap.
+     */
     private static boolean isRunUpTo(HealableBucket bucket, long location, long end)
             throws IOException {
         if (bucket.isMissing(FrameLocation.segmentNumber(location))) {

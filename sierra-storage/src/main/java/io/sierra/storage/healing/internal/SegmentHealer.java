@@ -32,9 +32,10 @@ import org.jspecify.annotations.Nullable;
  * One attempt to write an intact copy of a corrupt segment. Intact entries of the logs keep their
  * offsets.
  *
- * <p>The chains of a sealed segment end at the next checkpoint. The chains of the open segment end
- * at their last frames, which proves nothing about the corrupt ranges. The fetched entries must
- * therefore fill those ranges exactly.
+ * <p>For a sealed segment, the next checkpoint records where each log ends, so the hash chains
+ * reveal every missing entry. The open segment has no such checkpoint, and a corrupt range could
+ * hide a vote or a log's last entry. The fetched entries must therefore fill its corrupt ranges
+ * exactly, which proves that nothing else was there.
  */
 final class SegmentHealer implements AutoCloseable {
     static final String TEMPORARY_PREFIX = "healing-";
@@ -192,7 +193,9 @@ final class SegmentHealer implements AutoCloseable {
     }
 
     /**
-     * A rebuilt header gets a later creation time than the original, so that nothing expires early.
+     * Returns the intact header, or rebuilds a corrupt header. The original creation time is then
+     * unknown. The new header gets the next segment's creation time, or else the current time.
+     * Neither is earlier than the original time, so nothing expires early.
      */
     private SegmentHeader header(List<ChainTrace> chains) throws IOException {
         SegmentHeader intact = scan.header();
@@ -210,7 +213,11 @@ final class SegmentHealer implements AutoCloseable {
                 : rebuilt.withLossAcceptedAt(nowNanos(), scan.lostNumbers());
     }
 
-    /** If the previous segment may have lost its last frames, the result leaves space for them. */
+    /**
+     * Returns the end of the previous segment's frames, for a rebuilt header. If that segment may
+     * have lost its last frames, the result exceeds a full segment, so that healing has space for
+     * them.
+     */
     private long previousDataEnd(List<ChainTrace> chains) throws IOException {
         SegmentScan previous =
                 predecessors.isEmpty()

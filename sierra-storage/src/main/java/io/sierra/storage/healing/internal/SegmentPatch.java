@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class SegmentPatch {
     private static final int MAX_FILLER_BYTES = 256 << 10;
 
-    /** Each spooled entry follows its indexed offset and its length. */
+    /** In the spool, each entry is preceded by its indexed offset and its length. */
     private static final int RECORD_HEADER_BYTES = Long.BYTES + Integer.BYTES;
 
     private final HealableBucket bucket;
@@ -66,7 +66,10 @@ final class SegmentPatch {
                 allocator.ranges().stream().mapToLong(RangeAllocator.Range::freeBytes).sum();
     }
 
-    /** Adds the entries of one partition after another, each partition's newest entry first. */
+    /**
+     * Adds a fetched entry. The caller must finish one partition before the next, and add each
+     * partition's entries from newest to oldest.
+     */
     void add(EncodedEntry entry, Bounds bounds) throws IOException {
         entries += entry.lastLogIndex() - entry.logIndex() + 1;
         if (entry.kind() != FrameKind.GONE) {
@@ -97,7 +100,11 @@ final class SegmentPatch {
         return run.withVersions(needed);
     }
 
-    /** A run has one term, and only its first entry may hold a stream's last version (rule X5). */
+    /**
+     * Returns true if two expired runs can become one. They must be adjacent, and have the same
+     * term. Only a run's first entry may hold a stream's last version (rule X5), so the later run
+     * must hold none.
+     */
     private static boolean canMerge(LostEntries earlier, LostEntries later) {
         return earlier.partitionId() == later.partitionId()
                 && earlier.lastLogIndex() + 1 == later.logIndex()
@@ -151,7 +158,10 @@ final class SegmentPatch {
         return -1;
     }
 
-    /** Returns true if the entry stores its digest, which therefore does not cover its length. */
+    /**
+     * Returns true if an entry may be padded. Erased and expired entries store their digest, so a
+     * change of their length does not break the hash chain.
+     */
     private static boolean isPaddable(EncodedEntry entry) {
         return entry.kind() == FrameKind.ERASED || entry.kind() == FrameKind.GONE;
     }
@@ -240,7 +250,8 @@ final class SegmentPatch {
         }
         range.end -= frame.capacity();
         range.usedBytes -= entry.lengthBytes();
-        // Only the next checkpoint proves that the earlier entries are committed.
+        // In a sealed segment, the next checkpoint proves that the earlier entries are committed.
+        // The open segment has no such proof, so its fetched entries get the watermark 0.
         encoder.restamp(frame, 0, stamp(range.end, isSealed ? entry.firstSequence() : 0));
         target.write(frame, range.end);
     }

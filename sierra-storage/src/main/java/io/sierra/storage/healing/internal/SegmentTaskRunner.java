@@ -142,7 +142,10 @@ final class SegmentTaskRunner {
                 "segment %d must be healed first".formatted(next));
     }
 
-    /** Either the disk or the page cache may have the corrupt bytes. */
+    /**
+     * Scans the segment on the disk. If it is intact there, scans it again through the page cache,
+     * because the corrupt bytes may exist only in the cache.
+     */
     private SegmentScan scan(int number, long dataEnd) throws IOException {
         SegmentScan onDisk = SegmentScan.of(bucket, number, dataEnd, /* bypassesCache= */ true);
         return onDisk.problem() != null
@@ -188,7 +191,8 @@ final class SegmentTaskRunner {
                     !copy.matchesIndex() || copy.hasExpiredEvents() || scan.checkpoint() == null;
             task.isCatalogueStale |= copy.hasExpiredEvents() || successor == null;
             if (task.segment > 0 && (scan.header() == null || scan.checkpoint() == null)) {
-                // The new head defines where the previous segment ends.
+                // The rebuilt header and checkpoint define where the previous segment ends, so that
+                // segment must be checked and reindexed too.
                 tasks.confirm(
                                         task.segment - 1,
                                         successor == null ? Set.of() : task.partitionIds,
@@ -211,7 +215,9 @@ final class SegmentTaskRunner {
     }
 
     /**
-     * An attempt counts toward the limits, unless it fails for another reason than a faulty disk.
+     * Writes the copy, and counts the rewrite toward the daily limits. These limits detect a
+     * failing disk. An attempt therefore does not count if it fails for another reason, such as a
+     * lack of space or an outage of cold storage.
      */
     private SegmentHealer.Copy writeCopy(SegmentTask task, SegmentHealer healer)
             throws IOException {

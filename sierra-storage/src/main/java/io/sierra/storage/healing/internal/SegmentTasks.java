@@ -48,7 +48,8 @@ final class SegmentTasks {
     }
 
     /**
-     * Returns the tasks, newest segment first, because a segment's head records the previous end.
+     * Returns the tasks, newest segment first. Healing a segment needs the header and the
+     * checkpoint of the next segment, so the next segment must be healed first.
      */
     List<SegmentTask> all() {
         return List.copyOf(tasks.descendingMap().values());

@@ -84,7 +84,11 @@ final class TombstoneFilter {
                 event -> compacted.expire(event) || pending.expire(event));
     }
 
-    /** Returns true if all events have expired, and no later compaction would remove the entry. */
+    /**
+     * Returns true if all events of an entry have expired, at least one of them through a tombstone
+     * that this replica has already compacted. Compaction will not apply that tombstone again, so
+     * healing must turn the entry into an expired run.
+     */
     private boolean isCompactedAway(FrameReader frame) {
         boolean hasTombstone = false;
         frame.rewindEvents();

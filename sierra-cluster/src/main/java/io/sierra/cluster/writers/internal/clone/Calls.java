@@ -78,7 +78,10 @@ final class Calls {
         }
     }
 
-    /** Repeats nothing while chunks arrive, because the other replies may be queued behind them. */
+    /**
+     * Repeats the requests whose replies are overdue. Each arriving chunk restarts the wait of all
+     * requests, because their replies may be queued behind the chunks.
+     */
     void resendOverdue() {
         for (Call call : unanswered.values()) {
             if (context.now() - Math.max(call.sentMillis, lastChunkMillis) >= call.resendMillis) {

@@ -11,7 +11,7 @@ final class CloneDonor implements AutoCloseable {
     /** After this silence, a receiver's pinned files are released. */
     private static final long SESSION_TIMEOUT_MILLIS = 60_000;
 
-    /** The longest pause that the donor makes up for afterwards. */
+    /** After a pause, the donor may send this much time's worth of bytes at once. */
     private static final long BURST_MILLIS = 100;
 
     /** Bounds a receiver's queue. A receiver repeats the requests that are dropped. */

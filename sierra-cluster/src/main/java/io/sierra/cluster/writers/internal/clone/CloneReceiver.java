@@ -27,7 +27,10 @@ final class CloneReceiver implements AutoCloseable {
     /** A shorter pause does not appear in the status. */
     private static final long STALL_MILLIS = 10_000;
 
-    /** Reading the cluster's state visits every partition, which is too slow for each chunk. */
+    /**
+     * The interval between two reviews of the cluster's state. A review visits every partition, so
+     * it is too slow to run for each chunk.
+     */
     private static final long REVIEW_MILLIS = 20;
 
     private static final long CLEANUP_RETRY_MILLIS = 10_000;
@@ -129,7 +132,9 @@ final class CloneReceiver implements AutoCloseable {
     }
 
     /**
-     * Checks that this node needs the whole store. No leader sends to a node without partitions.
+     * Falls back to copying the logs unless this node needs the whole store. A node that has
+     * neither partitions nor received files keeps waiting. This delays nothing, because no leader
+     * sends entries to such a node.
      */
     private void review() {
         ClusterView.Share share = context.cluster().share();
@@ -213,10 +218,13 @@ final class CloneReceiver implements AutoCloseable {
     }
 
     /**
-     * Waits for a donor as long as its files would take to copy again. For example, a node that has
-     * 15 GB waits two minutes at the default rate. Time without a leader does not count once files
-     * have arrived, because no other copy could finish, and the files may be the last copy of their
-     * events.
+     * Returns true if the receiver should stop waiting for a donor. The timeout is the time that
+     * the received files would take to copy again, from 30 seconds to 10 minutes. For example, a
+     * node that has 15 GB waits two minutes at the default rate.
+     *
+     * <p>The wait restarts whenever no partition has a leader, because the logs could not be copied
+     * either, and the files may be the last copy of their events. A node without files gives up
+     * after 10 minutes, even without a leader.
      */
     private boolean hasTimedOut(long idleMillis, long presentBytes) {
         long copyMillis = TimeUnit.SECONDS.toMillis(presentBytes / context.bytesPerSecond());
@@ -234,7 +242,10 @@ final class CloneReceiver implements AutoCloseable {
         phase = Phase.DELETING;
     }
 
-    /** The node stays silent until the files are gone, because no erasure would ever reach them. */
+    /**
+     * Deletes the received files, and retries later after a failure. Erasures never reach these
+     * files, so the node ignores replication messages until the files are gone.
+     */
     private void deleteFiles() {
         try {
             context.directory().delete();

@@ -158,8 +158,8 @@ public final class CloneService implements AutoCloseable {
     }
 
     /**
-     * Waits until the receiver has stopped writing. The donor only reads, and may hang in cold
-     * storage.
+     * Waits until the receiver has stopped writing. Does not wait for the donor's thread, which
+     * only reads files, and which may hang in cold storage.
      */
     @Override
     public void close() {

@@ -41,7 +41,8 @@ final class DonorSession implements AutoCloseable {
     private boolean hasLogged;
 
     /**
-     * The last reply that took a listing, because a repeated request must not replace the image.
+     * The last reply to a request that lists files. A repeated request gets this reply again,
+     * because a new listing would replace the image that the receiver is reading.
      */
     private @Nullable Answer lastListing;
 
@@ -108,7 +109,8 @@ final class DonorSession implements AutoCloseable {
     /** Returns why this node cannot be a donor now, or null. */
     private @Nullable Rejection disqualification() throws IOException {
         if (context.directory().exists() && !context.cluster().hasOwnLog()) {
-            // A founder is empty too, but only for a moment.
+            // An empty node that is itself a receiver cannot be a donor. The founder of a cluster
+            // is empty only for a moment, so the receiver should ask that node again.
             boolean isReceiver = context.cluster().standing() == ClusterView.Standing.INCOMPLETE;
             return new Rejection(
                     isReceiver ? Cause.UNSUITABLE : Cause.UNAVAILABLE, "the node is empty");
@@ -131,8 +133,8 @@ final class DonorSession implements AutoCloseable {
     }
 
     /**
-     * A copy of the logs can fetch the lost entries from another replica (rule L2), but a clone
-     * cannot.
+     * Rejects the clone of a store with an accepted loss, because the clone would inherit the loss.
+     * A node that copies the logs can fetch the lost entries from another replica (rule L2).
      */
     private static Rejection acceptedLoss() {
         return new Rejection(Cause.UNSUITABLE, "the store has an accepted loss");

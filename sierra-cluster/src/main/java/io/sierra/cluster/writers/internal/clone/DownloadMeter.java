@@ -69,7 +69,8 @@ final class DownloadMeter {
     }
 
     /**
-     * Throws unless the remaining files leave the working space of compression and cold storage.
+     * Throws unless the disk has space for the remaining files, plus the working space that
+     * compression and cold storage need.
      */
     void requireSpace() throws IOException {
         long usableBytes = context.device().usableBytes();

@@ -13,12 +13,15 @@ final class StoreDownload implements AutoCloseable {
     private static final long RETRY_MILLIS = 200;
 
     /**
-     * Gives the donor time to confirm the corruption, after which it stops listing until it has
-     * healed.
+     * The pause after a corrupt file, in which the donor can confirm the corruption. The donor then
+     * rejects listings until it has healed the file.
      */
     private static final long RETRY_AFTER_CORRUPTION_MILLIS = 5_000;
 
-    /** A donor is given up after a bucket has taken this many times its size. */
+    /**
+     * The receiver gives up a donor after transferring this many times a bucket's size without
+     * completing that bucket.
+     */
     private static final int MAX_TRANSFER_FACTOR = 5;
 
     /** A donor is also given up after this many incomplete images of a bucket. */
@@ -98,8 +101,8 @@ final class StoreDownload implements AutoCloseable {
         if (!listed.source().equals(source)) {
             throw new DonorException("the node has another data directory than before");
         }
-        // Features arrive with the handshakes, which also say whether all nodes have agreed on
-        // them.
+        // This node adopts features only from handshakes, which also say whether all nodes have
+        // agreed on them. The download therefore waits until a handshake has brought the features.
         if (!context.store().features().containsAll(listed.features())) {
             retryAfter(
                     new CloneReply.Rejection(

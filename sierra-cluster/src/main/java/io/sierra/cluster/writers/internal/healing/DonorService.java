@@ -20,7 +20,7 @@ final class DonorService {
 
     private static final long IDLE_SECONDS = 30;
 
-    /** Ends with the idle thread, which frees the donor's scans. */
+    /** Thread-local, so that the donor's cached scans are freed when the idle thread ends. */
     @SuppressWarnings("ThreadLocalUsage")
     private final ThreadLocal<EntryDonor> donor;
 

@@ -45,8 +45,8 @@ final class RemoteDonors implements Donors {
     }
 
     /**
-     * Asks the other nodes after the voters, because an offline replica misses moves of its
-     * partition.
+     * Returns all other nodes, with the known voters first. An offline replica does not learn that
+     * its partition has moved, so any other node may have the entries too.
      */
     @Override
     public List<Integer> nodesFor(int partitionId) {

@@ -109,7 +109,10 @@ public final class OfflineReplicaPoller {
         }
     }
 
-    /** Excludes a node with a new disk, on which the partition would appear to be empty. */
+    /**
+     * Returns true if a node has a voter's replica of the partition. A node whose disk was replaced
+     * does not count, because the partition would appear to be empty there.
+     */
     private boolean isVoter(int node, int partitionId, QuorumTracker.Members members) {
         return members.reportOf(node).withoutQuorum().containsKey(partitionId)
                 || known.viewOf(partitionId).voters().stream()
