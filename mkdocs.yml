@@ -172,6 +172,7 @@ nav:
       - reference/limits.md
       - reference/backup.md
       - reference/import.md
+      - reference/changelog-0.1.0.md
       - On-disk format:
           - reference/data-directory.md
           - reference/file-format.md
