@@ -6,13 +6,13 @@ import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.server.internal.StateBudget;
+import io.sierra.server.internal.UserAccountStream;
 import io.sierra.server.spec.CommandTable;
 import io.sierra.storage.Features;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -25,8 +25,7 @@ public final class Access implements AutoCloseable {
     public static final long PATIENCE_MILLIS = 10_000;
 
     /** Error reply for a client that has waited {@link #PATIENCE_MILLIS} for the user accounts. */
-    public static final String UNKNOWN_USERS =
-            "TRYAGAIN this node has not loaded the user accounts yet; nothing was done, try again";
+    public static final String UNKNOWN_USERS = UserAccountStream.NOT_LOADED;
 
     private static final Logger LOG = LoggerFactory.getLogger(Access.class);
 
@@ -96,7 +95,7 @@ public final class Access implements AutoCloseable {
 
     /** Returns true for the {@code $users} stream, whose events may contain passwords. */
     public static boolean isStreamOfUsers(byte[] streamId) {
-        return Arrays.equals(streamId, StreamUserStore.STREAM.utf8());
+        return UserAccountStream.hasId(streamId);
     }
 
     /** Returns a filter, for use by one thread, that matches the events of {@code $users}. */

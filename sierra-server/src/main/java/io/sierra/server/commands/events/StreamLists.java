@@ -1,10 +1,10 @@
 package io.sierra.server.commands.events;
 
 import io.sierra.protocol.event.EventGrouping;
-import io.sierra.server.commands.internal.RecordStreams;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.internal.PartitionEnds;
+import io.sierra.server.internal.RecordStreams;
 import io.sierra.server.internal.VisibleCounts;
 import io.sierra.storage.read.CountRefusedException;
 import io.sierra.storage.read.ElsewhereException;

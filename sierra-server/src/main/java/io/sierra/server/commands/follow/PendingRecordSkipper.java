@@ -5,7 +5,7 @@ import io.sierra.protocol.command.Command.PartitionStart;
 import io.sierra.protocol.command.Command.ReadPartitions;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.id.Partitioning;
-import io.sierra.server.commands.internal.RecordStreams;
+import io.sierra.server.internal.RecordStreams;
 import io.sierra.storage.read.EventView;
 import java.util.List;
 import java.util.Map;

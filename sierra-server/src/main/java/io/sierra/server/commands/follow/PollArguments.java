@@ -13,7 +13,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.internal.FieldsArgument;
 import io.sierra.server.commands.internal.FilterArguments;
-import io.sierra.server.commands.internal.RecordStreams;
+import io.sierra.server.internal.RecordStreams;
 import io.sierra.server.resp.internal.EventFields;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,7 +5,7 @@ import io.sierra.protocol.command.Command;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.Internal;
-import io.sierra.server.commands.internal.RecordStreams;
+import io.sierra.server.internal.RecordStreams;
 import io.sierra.server.text.GlobPattern;
 import io.sierra.storage.read.EventNames;
 import io.sierra.storage.read.EventView;

@@ -5,11 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.OwnStreams;
-import io.sierra.server.access.Access;
 import io.sierra.server.cli.transfer.internal.format.BadLineException;
 import io.sierra.server.cli.transfer.internal.format.ChunkedBuffer;
 import io.sierra.server.cli.transfer.internal.format.EventLine;
 import io.sierra.server.cli.transfer.internal.remote.ReconnectingClient;
+import io.sierra.server.internal.UserAccountStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -146,7 +146,7 @@ final class ImportLineSelector {
             skippedPolicyLines++;
             return null;
         }
-        if (!options.includesUsers() && Access.isStreamOfUsers(event.streamId().utf8())) {
+        if (!options.includesUsers() && UserAccountStream.hasId(event.streamId().utf8())) {
             skippedUserLines++;
             return null;
         }

@@ -1,4 +1,4 @@
-package io.sierra.server.retention.internal;
+package io.sierra.server.info.internal;
 
 import java.util.Map;
 import java.util.StringJoiner;
