@@ -1,12 +1,12 @@
 package io.sierra.server.commands.feed;
 
 import io.sierra.protocol.internal.FeedToken;
-import io.sierra.server.commands.internal.InFlightTracker.Snapshot;
-import io.sierra.server.commands.internal.RedeliveryFilter;
-import io.sierra.server.commands.internal.RetryOffer;
-import io.sierra.server.commands.internal.RetryReader;
-import io.sierra.server.commands.internal.RetryWindow;
 import io.sierra.server.groups.internal.RetriedEvent;
+import io.sierra.server.groups.internal.delivery.InFlightTracker.Snapshot;
+import io.sierra.server.groups.internal.delivery.RedeliveryFilter;
+import io.sierra.server.groups.internal.delivery.RetryOffer;
+import io.sierra.server.groups.internal.delivery.RetryReader;
+import io.sierra.server.groups.internal.delivery.RetryWindow;
 import io.sierra.storage.read.EventView;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.sierra.server.commands.feed;
 
 import static io.sierra.storage.read.internal.EventViews.streamIdOf;
 
-import io.sierra.server.commands.internal.RetryReader;
 import io.sierra.server.groups.internal.RetriedEvent;
 import io.sierra.server.groups.internal.StreamProgress;
+import io.sierra.server.groups.internal.delivery.RetryReader;
 import io.sierra.storage.read.EventView;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -2,11 +2,11 @@ package io.sierra.server.commands.follow;
 
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.cluster.subscription.Subscriber;
-import io.sierra.server.commands.internal.InFlightTracker;
-import io.sierra.server.commands.internal.RetryOffer;
-import io.sierra.server.commands.internal.RetryReader;
-import io.sierra.server.commands.internal.TrackedMember;
 import io.sierra.server.groups.internal.RetriedEvent;
+import io.sierra.server.groups.internal.delivery.InFlightTracker;
+import io.sierra.server.groups.internal.delivery.RetryOffer;
+import io.sierra.server.groups.internal.delivery.RetryReader;
+import io.sierra.server.groups.internal.delivery.TrackedMember;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;

@@ -3,9 +3,9 @@ package io.sierra.server.commands.feed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.sierra.server.commands.internal.InFlightTracker;
-import io.sierra.server.commands.internal.InFlightTracker.GroupInstruction;
-import io.sierra.server.commands.internal.RetryReader;
+import io.sierra.server.groups.internal.delivery.InFlightTracker;
+import io.sierra.server.groups.internal.delivery.InFlightTracker.GroupInstruction;
+import io.sierra.server.groups.internal.delivery.RetryReader;
 import io.sierra.server.testing.ManualClock;
 import java.util.List;
 import java.util.Map;

@@ -1,4 +1,4 @@
-package io.sierra.server.commands.internal;
+package io.sierra.server.groups.internal.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,8 +11,6 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
-import io.sierra.server.commands.internal.RetryOffer.Load;
-import io.sierra.server.commands.internal.RetryReader.Batch;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStream.Attempts;
 import io.sierra.server.groups.internal.FailedStream.State;
@@ -20,6 +18,8 @@ import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.groups.internal.RetriedEvent;
 import io.sierra.server.groups.internal.StreamCursorFinder;
 import io.sierra.server.groups.internal.StreamProgress;
+import io.sierra.server.groups.internal.delivery.RetryOffer.Load;
+import io.sierra.server.groups.internal.delivery.RetryReader.Batch;
 import io.sierra.server.testing.ManualClock;
 import io.sierra.storage.StoreOptions;
 import java.io.IOException;

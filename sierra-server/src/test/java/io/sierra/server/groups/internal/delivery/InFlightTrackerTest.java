@@ -1,10 +1,10 @@
-package io.sierra.server.commands.internal;
+package io.sierra.server.groups.internal.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.commands.internal.InFlightTracker.AssignmentChange;
-import io.sierra.server.commands.internal.InFlightTracker.GroupInstruction;
 import io.sierra.server.groups.internal.FailedStreams;
+import io.sierra.server.groups.internal.delivery.InFlightTracker.AssignmentChange;
+import io.sierra.server.groups.internal.delivery.InFlightTracker.GroupInstruction;
 import io.sierra.server.internal.ConsumerClock;
 import java.util.Map;
 import java.util.Set;

@@ -1,4 +1,4 @@
-package io.sierra.server.commands.internal;
+package io.sierra.server.groups.internal.delivery;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -12,8 +12,6 @@ import io.sierra.protocol.internal.StreamPrefixes;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.internal.SystemStreamKind.Reader;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.commands.internal.InFlightTracker.GroupInstruction;
-import io.sierra.server.commands.internal.InFlightTracker.Snapshot;
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.GroupMember;
@@ -23,6 +21,8 @@ import io.sierra.server.groups.internal.PartitionState;
 import io.sierra.server.groups.internal.RejectedPage;
 import io.sierra.server.groups.internal.RetriedEvent;
 import io.sierra.server.groups.internal.StreamProgress;
+import io.sierra.server.groups.internal.delivery.InFlightTracker.GroupInstruction;
+import io.sierra.server.groups.internal.delivery.InFlightTracker.Snapshot;
 import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.concurrent.Published;

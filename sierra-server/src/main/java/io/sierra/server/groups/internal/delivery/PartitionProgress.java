@@ -1,4 +1,4 @@
-package io.sierra.server.commands.internal;
+package io.sierra.server.groups.internal.delivery;
 
 import io.sierra.server.groups.internal.StreamProgress;
 import java.util.LinkedHashMap;

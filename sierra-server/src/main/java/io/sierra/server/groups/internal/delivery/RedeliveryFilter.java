@@ -1,4 +1,4 @@
-package io.sierra.server.commands.internal;
+package io.sierra.server.groups.internal.delivery;
 
 import static io.sierra.storage.read.internal.EventViews.streamIdBytesOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
