@@ -50,8 +50,8 @@ import io.sierra.storage.deadline.internal.DeadlineService;
 import io.sierra.storage.index.IndexStatus;
 import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.internal.CompressionStatus;
-import io.sierra.storage.internal.CopyMeter;
 import io.sierra.storage.internal.HealingStatus;
+import io.sierra.storage.internal.ReplicaCopyProgress;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MappingCache;
@@ -315,7 +315,7 @@ public final class LocalNode implements Node {
 
     @Internal
     @Override
-    public CopyMeter.Reading copyReading() {
+    public ReplicaCopyProgress.Reading copyReading() {
         return store.bulkWrites().copies().read();
     }
 

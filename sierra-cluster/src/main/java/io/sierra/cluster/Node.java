@@ -21,8 +21,8 @@ import io.sierra.storage.concurrent.DurationCounts;
 import io.sierra.storage.deadline.internal.DeadlineService;
 import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.internal.CompressionStatus;
-import io.sierra.storage.internal.CopyMeter;
 import io.sierra.storage.internal.HealingStatus;
+import io.sierra.storage.internal.ReplicaCopyProgress;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
@@ -209,8 +209,8 @@ public interface Node extends AutoCloseable {
 
     /** Returns how fast this node receives history from other nodes, and why it pauses. */
     @Internal
-    default CopyMeter.Reading copyReading() {
-        return CopyMeter.Reading.IDLE;
+    default ReplicaCopyProgress.Reading copyReading() {
+        return ReplicaCopyProgress.Reading.IDLE;
     }
 
     /** Returns null unless this node is copying another node's files. */

@@ -8,7 +8,7 @@ import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.internal.BulkWriteGate;
 import io.sierra.storage.internal.BulkWriteRule;
 import io.sierra.storage.internal.BulkWriteRule.Decision;
-import io.sierra.storage.internal.CopyMeter;
+import io.sierra.storage.internal.ReplicaCopyProgress;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
@@ -71,10 +71,10 @@ final class BulkWriteTest {
             leaveAboveFloor(node.disk, node.store, -BLOCK);
             assertThat(gate.admitCopy(100, 5_000, /* isUrgent= */ false)).isFalse();
             assertThat(gate.copies().read())
-                    .isEqualTo(new CopyMeter.Reading(10, 500, Decision.FULL));
+                    .isEqualTo(new ReplicaCopyProgress.Reading(10, 500, Decision.FULL));
 
             node.now = node.now.plusSeconds(600);
-            assertThat(gate.copies().read()).isEqualTo(CopyMeter.Reading.IDLE);
+            assertThat(gate.copies().read()).isEqualTo(ReplicaCopyProgress.Reading.IDLE);
             assertThat(gate.admitCopy(100, 5_000, /* isUrgent= */ true)).isTrue();
             assertThat(gate.copies().read().decision()).isEqualTo(Decision.FULL);
         }

@@ -15,7 +15,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.internal.BackPressureCounts;
-import io.sierra.storage.internal.CopyMeter;
+import io.sierra.storage.internal.ReplicaCopyProgress;
 import io.sierra.storage.read.EventReader;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -48,7 +48,7 @@ public final class FakeNode implements Node {
     private final FakeReader reader;
     private final Subscriptions subscriptions;
     private final Map<Integer, Failure> failedPartitions = new ConcurrentHashMap<>();
-    private volatile CopyMeter.Reading copyReading = CopyMeter.Reading.IDLE;
+    private volatile ReplicaCopyProgress.Reading copyReading = ReplicaCopyProgress.Reading.IDLE;
     private volatile @Nullable CloneProgress cloneProgress;
     private volatile @Nullable Failure rejection;
     private volatile @Nullable ClusterStatus clusterStatus;
@@ -92,12 +92,12 @@ public final class FakeNode implements Node {
         clusterStatus = status;
     }
 
-    public void reportCopy(CopyMeter.Reading reading) {
+    public void reportCopy(ReplicaCopyProgress.Reading reading) {
         copyReading = reading;
     }
 
     @Override
-    public CopyMeter.Reading copyReading() {
+    public ReplicaCopyProgress.Reading copyReading() {
         return copyReading;
     }
 

@@ -12,8 +12,8 @@ import io.sierra.storage.backup.internal.LaterDeletions;
 import io.sierra.storage.backup.internal.RestoreProblem;
 import io.sierra.storage.backup.internal.restore.BackupSegments;
 import io.sierra.storage.backup.internal.restore.ColdStorageMover;
-import io.sierra.storage.backup.internal.restore.EarlyErasures;
 import io.sierra.storage.backup.internal.restore.LaterTombstoneScanner;
+import io.sierra.storage.backup.internal.restore.PreArchiveEraser;
 import io.sierra.storage.backup.internal.restore.RestoreDirectory;
 import io.sierra.storage.backup.internal.restore.RestoreSettings;
 import io.sierra.storage.backup.internal.restore.RestoreSpace;
@@ -102,8 +102,8 @@ public final class RestoreAttempt {
         RestoreDirectory directory = new RestoreDirectory(device);
         Restore.Result result;
         try (RestoreWorkers workers = new RestoreWorkers(source);
-                EarlyErasures early =
-                        new EarlyErasures(
+                PreArchiveEraser early =
+                        new PreArchiveEraser(
                                 source, manifest, device, deletions, hasDeltas, shardRecords())) {
             BackupSegments backup = new BackupSegments(source, manifest, corrupt, workers);
             if (!salvages) {
@@ -238,7 +238,7 @@ public final class RestoreAttempt {
 
     /** Applies the later deletions, and writes all remaining files. */
     private Restore.Result build(
-            SegmentPipeline segments, EarlyErasures early, ColdStorageMover cold)
+            SegmentPipeline segments, PreArchiveEraser early, ColdStorageMover cold)
             throws IOException {
         Map<Integer, String> offlineReasons;
         try (TombstoneSpool spool = new TombstoneSpool(device, shardRecords())) {

@@ -32,7 +32,7 @@ public final class BulkWriteGate {
     private final Device device;
     private final long segmentSizeBytes;
     private final LongSupplier segments;
-    private final CopyMeter copies;
+    private final ReplicaCopyProgress copies;
     private final List<Reclaimer> reclaimers = new CopyOnWriteArrayList<>();
 
     /** Creates a gate for a store whose buckets have {@code segments} segments in total. */
@@ -41,7 +41,7 @@ public final class BulkWriteGate {
         this.device = device;
         this.segmentSizeBytes = segmentSizeBytes;
         this.segments = segments;
-        this.copies = new CopyMeter(clock);
+        this.copies = new ReplicaCopyProgress(clock);
     }
 
     public void add(Reclaimer reclaimer) {
@@ -58,7 +58,7 @@ public final class BulkWriteGate {
     }
 
     /** Returns the progress of the copies that this store receives. */
-    public CopyMeter copies() {
+    public ReplicaCopyProgress copies() {
         return copies;
     }
 

@@ -25,7 +25,7 @@ final class BackupFollower implements AutoCloseable {
 
     private final RemoteServer server;
     private final ContinuousBackup backup;
-    private final TargetGuard guard;
+    private final BackupOverwriteGuard guard;
     private final Supplier<BackupProgress> progress;
     private final PrintWriter out;
     private final PrintWriter err;
@@ -42,7 +42,7 @@ final class BackupFollower implements AutoCloseable {
             RemoteServer server,
             RemoteStore connection,
             ContinuousBackup backup,
-            TargetGuard guard,
+            BackupOverwriteGuard guard,
             Supplier<BackupProgress> progress,
             PrintWriter out,
             PrintWriter err) {

@@ -6,7 +6,7 @@ import io.sierra.cluster.ClusterStatus.Partition;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.internal.CloneProgress;
 import io.sierra.storage.archive.ArchiveStatus;
-import io.sierra.storage.internal.CopyMeter;
+import io.sierra.storage.internal.ReplicaCopyProgress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +40,7 @@ public record CopyStatus(
 
     /** Returns the status of the node's copy, or empty if the node has nothing to copy. */
     public static Optional<CopyStatus> of(Node node, ClusterStatus cluster) {
-        CopyMeter.Reading reading = node.copyReading();
+        ReplicaCopyProgress.Reading reading = node.copyReading();
         List<Partition> joining =
                 cluster.partitions().stream()
                         .filter(partition -> partition.wanted().contains(cluster.nodeIndex()))
@@ -90,7 +90,7 @@ public record CopyStatus(
     }
 
     private static CopyStatus progressing(
-            String state, long entries, CopyMeter.Reading reading, String reason) {
+            String state, long entries, ReplicaCopyProgress.Reading reading, String reason) {
         long seconds =
                 reading.entriesPerSecond() > 0
                         ? (long) Math.ceil(entries / reading.entriesPerSecond())
@@ -100,7 +100,7 @@ public record CopyStatus(
     }
 
     private static CopyStatus waiting(
-            long entries, CopyMeter.Reading reading, String compressionProblem) {
+            long entries, ReplicaCopyProgress.Reading reading, String compressionProblem) {
         String reason = "the copy waits for compression or cold storage to free disk space";
         return compressionProblem.isEmpty() || reading.entriesPerSecond() > 0
                 ? progressing("waiting", entries, reading, reason)

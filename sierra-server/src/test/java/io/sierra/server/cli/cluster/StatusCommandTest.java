@@ -16,7 +16,7 @@ import io.sierra.server.config.HostAndPort;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.TestServer;
 import io.sierra.storage.internal.BulkWriteRule.Decision;
-import io.sierra.storage.internal.CopyMeter;
+import io.sierra.storage.internal.ReplicaCopyProgress;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
@@ -119,13 +119,13 @@ final class StatusCommandTest {
         other.node.join(joining.status());
         assertThat(status().out()).contains("no leader is sending entries");
 
-        other.node.reportCopy(new CopyMeter.Reading(2, 84e6, Decision.WAIT));
+        other.node.reportCopy(new ReplicaCopyProgress.Reading(2, 84e6, Decision.WAIT));
         assertThat(status().out())
                 .contains(
                         "node 1 has 360 log entries to copy: 84.0 MB/s, about 3 min left",
                         "waits for compression or cold storage");
 
-        other.node.reportCopy(new CopyMeter.Reading(2, 84e6, Decision.FULL));
+        other.node.reportCopy(new ReplicaCopyProgress.Reading(2, 84e6, Decision.FULL));
         CommandLineResult blocked = status();
         assertThat(blocked.exitCode()).isZero();
         assertThat(blocked.out())

@@ -2,7 +2,7 @@ package io.sierra.cluster.writers.internal.clone;
 
 import io.sierra.cluster.internal.CloneProgress;
 import io.sierra.storage.internal.BulkWriteRule;
-import io.sierra.storage.internal.CopyMeter;
+import io.sierra.storage.internal.ReplicaCopyProgress;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Arrays;
@@ -10,7 +10,7 @@ import java.util.Arrays;
 /** Counts the bytes of a clone, for its status, its timeout and its need for disk space. */
 final class DownloadMeter {
     private final CloneContext context;
-    private final CopyMeter rate;
+    private final ReplicaCopyProgress rate;
 
     /** By bucket: the donor's size at the last listing, and how much of that is on this disk. */
     private final long[] totalBytes;
@@ -21,7 +21,7 @@ final class DownloadMeter {
 
     DownloadMeter(CloneContext context, CloneReply.Offer offer) throws IOException {
         this.context = context;
-        this.rate = new CopyMeter(() -> Instant.ofEpochMilli(context.now()));
+        this.rate = new ReplicaCopyProgress(() -> Instant.ofEpochMilli(context.now()));
         this.totalBytes = offer.bucketBytes().stream().mapToLong(Long::longValue).toArray();
         this.presentBytes = new long[totalBytes.length];
         for (int id = 0; id < presentBytes.length; id++) {

@@ -182,7 +182,7 @@ public final class Importer implements AutoCloseable {
         }
 
         @Override
-        public void compare(WaitingLines lines) throws IOException {
+        public void compare(DeferredPipeLines lines) throws IOException {
             if (!options.ignoresVersions()) {
                 lines.forEachBatch(new ExportGapCheck(link, log)::compare);
             }

@@ -18,7 +18,7 @@ final class PipeScheduler implements AutoCloseable {
         ImportTombstoneIndex validateCopy() throws IOException;
 
         /** Compares the waiting lines with the store. */
-        void compare(WaitingLines lines) throws IOException;
+        void compare(DeferredPipeLines lines) throws IOException;
     }
 
     private final ImportInput input;
@@ -31,7 +31,7 @@ final class PipeScheduler implements AutoCloseable {
     private final PipeTombstones tombstones;
 
     /** The waiting lines of a pipe of which {@link #input} has no copy. */
-    private @Nullable WaitingLines waiting;
+    private @Nullable DeferredPipeLines waiting;
 
     /** The first line that waits, or null if no line waits. */
     private EventFile.@Nullable Location firstWaiting;
@@ -91,7 +91,7 @@ final class PipeScheduler implements AutoCloseable {
         if (input.isRecording()) {
             storeAfterValidation(rest, file);
         } else {
-            waiting = new WaitingLines(tombstones.index());
+            waiting = new DeferredPipeLines(tombstones.index());
             waiting.add(rest);
         }
     }
@@ -117,7 +117,7 @@ final class PipeScheduler implements AutoCloseable {
      * lines are read but not stored: they may erase waiting lines, or reveal an earlier import.
      */
     void finish(EventFile file, boolean isAtBadLine) throws IOException {
-        WaitingLines lines = waiting;
+        DeferredPipeLines lines = waiting;
         if (lines == null) {
             return;
         }
@@ -131,7 +131,7 @@ final class PipeScheduler implements AutoCloseable {
         lines.forEachBatch(lastLine, selector::countDeleted, destination::store);
     }
 
-    private void readRemainder(EventFile file, WaitingLines lines) throws IOException {
+    private void readRemainder(EventFile file, DeferredPipeLines lines) throws IOException {
         for (ReadResult result = file.next();
                 !(result instanceof ReadResult.End);
                 result = file.next()) {

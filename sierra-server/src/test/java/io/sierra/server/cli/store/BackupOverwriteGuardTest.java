@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which stores may write to the targets of an original store. */
 @IntegrationTest
-final class TargetGuardTest {
+final class BackupOverwriteGuardTest {
     private static final String DRILL = "restored with --drill";
 
     @TempDir private Path home;

@@ -24,14 +24,14 @@ import java.util.UUID;
 /**
  * Keeps a drill's copy, a clone, or a mistaken takeover, from displacing the backups in a target.
  */
-final class TargetGuard {
+final class BackupOverwriteGuard {
     private final TargetLocation location;
     private final PrintWriter err;
     private final BackupKind kind;
     private boolean isTakeoverPending;
     private boolean isAsItWas;
 
-    TargetGuard(TargetLocation location, BackupKind kind, boolean takesOver, PrintWriter err) {
+    BackupOverwriteGuard(TargetLocation location, BackupKind kind, boolean takesOver, PrintWriter err) {
         this.kind = kind;
         this.location = location;
         this.isTakeoverPending = takesOver;

@@ -24,7 +24,7 @@ import java.util.Optional;
  * <p>The erasures of another chain of deltas can be matched only with the complete store, so this
  * class only detects the segments that such erasures may concern.
  */
-public final class EarlyErasures implements ColdStorageMover.Eraser, Closeable {
+public final class PreArchiveEraser implements ColdStorageMover.Eraser, Closeable {
     private final BackupTarget source;
     private final BackupManifest backup;
     private final Device device;
@@ -36,7 +36,7 @@ public final class EarlyErasures implements ColdStorageMover.Eraser, Closeable {
     private boolean hasScanned;
     private boolean hasErased;
 
-    public EarlyErasures(
+    public PreArchiveEraser(
             BackupTarget source,
             BackupManifest backup,
             Device device,

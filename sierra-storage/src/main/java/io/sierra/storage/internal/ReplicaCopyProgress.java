@@ -6,7 +6,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** Measures how fast a store receives history from other nodes, and why it pauses. Thread-safe. */
-public final class CopyMeter {
+public final class ReplicaCopyProgress {
     /** Rates cover one to two windows, so that they include the pauses for cold storage. */
     private static final long WINDOW_MILLIS = 120_000;
 
@@ -61,7 +61,7 @@ public final class CopyMeter {
     private final AtomicReference<State> state =
             new AtomicReference<>(new State(Progress.startingAt(0), Decision.WRITE, 0));
 
-    public CopyMeter(InstantSource clock) {
+    public ReplicaCopyProgress(InstantSource clock) {
         this.clock = clock;
     }
 

@@ -7,11 +7,11 @@ import java.util.List;
  * The lines of a pipe from the first line of a trimmed stream. They wait for the end of the pipe,
  * because any later line may show {@link ReimportDetector} that they were imported before.
  */
-final class WaitingLines implements AutoCloseable {
+final class DeferredPipeLines implements AutoCloseable {
     private final ImportTombstoneIndex tombstones;
     private final DiskBackedQueue queue;
 
-    WaitingLines(ImportTombstoneIndex tombstones) throws IOException {
+    DeferredPipeLines(ImportTombstoneIndex tombstones) throws IOException {
         this.tombstones = tombstones;
         try {
             queue = new DiskBackedQueue();
