@@ -37,6 +37,9 @@
     <module>sierra-client</module>
     <module>sierra-storage</module>
     <module>sierra-cluster</module>
+        <module>sierra-server-common</module>
+    <module>sierra-groups</module>
+    <module>sierra-tools</module>
     <module>sierra-server</module>
     <module>sierra-client-test</module>
     <module>sierra-kafka-connect</module>
@@ -160,11 +163,41 @@
         <artifactId>sierra-cluster</artifactId>
         <version>${project.version}</version>
       </dependency>
+            <dependency>
+        <groupId>io.sierra</groupId>
+        <artifactId>sierra-server-common</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.sierra</groupId>
+        <artifactId>sierra-server-common</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.sierra</groupId>
+        <artifactId>sierra-groups</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.sierra</groupId>
+        <artifactId>sierra-tools</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.sierra</groupId>
+        <artifactId>sierra-tools</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <scope>test</scope>
+      </dependency>
       <dependency>
         <groupId>io.sierra</groupId>
         <artifactId>sierra-server</artifactId>
         <version>${project.version}</version>
       </dependency>
+
       <dependency>
         <groupId>io.sierra</groupId>
         <artifactId>sierra-test-support</artifactId>

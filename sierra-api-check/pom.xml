@@ -114,11 +114,27 @@
           <artifactId>sierra-storage</artifactId>
           <scope>runtime</scope>
         </dependency>
-        <dependency>
+                <dependency>
           <groupId>io.sierra</groupId>
           <artifactId>sierra-cluster</artifactId>
           <scope>runtime</scope>
         </dependency>
+        <dependency>
+          <groupId>io.sierra</groupId>
+          <artifactId>sierra-server-common</artifactId>
+          <scope>runtime</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.sierra</groupId>
+          <artifactId>sierra-groups</artifactId>
+          <scope>runtime</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.sierra</groupId>
+          <artifactId>sierra-tools</artifactId>
+          <scope>runtime</scope>
+        </dependency>
+
       </dependencies>
       <build>
         <plugins>

@@ -91,11 +91,17 @@
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
+                <dependency>
+          <groupId>io.sierra</groupId>
+          <artifactId>sierra-server-common</artifactId>
+          <type>test-jar</type>
+        </dependency>
         <dependency>
           <groupId>io.sierra</groupId>
           <artifactId>sierra-storage</artifactId>
           <type>test-jar</type>
         </dependency>
+
         <dependency>
           <groupId>tools.jackson.core</groupId>
           <artifactId>jackson-databind</artifactId>

@@ -105,11 +105,17 @@
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
+                <dependency>
+          <groupId>io.sierra</groupId>
+          <artifactId>sierra-server-common</artifactId>
+          <type>test-jar</type>
+        </dependency>
         <dependency>
           <groupId>io.sierra</groupId>
           <artifactId>sierra-storage</artifactId>
           <type>test-jar</type>
         </dependency>
+
       </dependencies>
     </profile>
   </profiles>

@@ -22,9 +22,17 @@
       <artifactId>sierra-cluster</artifactId>
     </dependency>
     <dependency>
-      <!-- The commands that talk to a running server. -->
       <groupId>io.sierra</groupId>
-      <artifactId>sierra-client</artifactId>
+      <artifactId>sierra-server-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.sierra</groupId>
+      <artifactId>sierra-groups</artifactId>
+    </dependency>
+    <dependency>
+      <!-- The subcommands. Applications that depend on this module may use their released classes. -->
+      <groupId>io.sierra</groupId>
+      <artifactId>sierra-tools</artifactId>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>
@@ -72,60 +80,9 @@
       <artifactId>jackson-databind</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.fasterxml.jackson.dataformat</groupId>
-      <artifactId>jackson-dataformat-csv</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.dataformat</groupId>
-      <artifactId>jackson-dataformat-toml</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.dataformat</groupId>
-      <artifactId>jackson-dataformat-yaml</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.pcollections</groupId>
-      <artifactId>pcollections</artifactId>
-    </dependency>
-    <dependency>
       <groupId>com.github.luben</groupId>
       <artifactId>zstd-jni</artifactId>
       <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <!-- Backup targets in S3. The server does not load these classes. -->
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>s3</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>netty-nio-client</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <!-- Credentials from an assumed role, such as that of a Kubernetes service account. -->
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>sts</artifactId>
-      <scope>runtime</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>netty-nio-client</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>url-connection-client</artifactId>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -296,7 +253,7 @@
       </build>
     </profile>
     <profile>
-      <!-- The fixtures of the storage tests, which a quick build does not compile. -->
+      <!-- The test fixtures of other modules, which a quick build does not compile. -->
       <id>devices-for-tests</id>
       <activation>
         <property>
@@ -307,6 +264,16 @@
         <dependency>
           <groupId>io.sierra</groupId>
           <artifactId>sierra-storage</artifactId>
+          <type>test-jar</type>
+        </dependency>
+        <dependency>
+          <groupId>io.sierra</groupId>
+          <artifactId>sierra-server-common</artifactId>
+          <type>test-jar</type>
+        </dependency>
+        <dependency>
+          <groupId>io.sierra</groupId>
+          <artifactId>sierra-tools</artifactId>
           <type>test-jar</type>
         </dependency>
       </dependencies>

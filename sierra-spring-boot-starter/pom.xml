@@ -151,7 +151,7 @@
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
-        <dependency>
+                <dependency>
           <!-- For the faults of connections; the server itself is not needed. -->
           <groupId>io.sierra</groupId>
           <artifactId>sierra-server</artifactId>
@@ -165,6 +165,18 @@
             </exclusion>
           </exclusions>
         </dependency>
+        <dependency>
+          <groupId>io.sierra</groupId>
+          <artifactId>sierra-server-common</artifactId>
+          <type>test-jar</type>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+
         <dependency>
           <groupId>org.springframework.boot</groupId>
           <artifactId>spring-boot-starter-webmvc-test</artifactId>
