@@ -28,8 +28,9 @@ final class ApiCheck {
             """;
     private static final String REFUSED =
             """
-            The cluster and server modules accept no new public API. Make each declaration \
-            package-private, move it to an 'internal' package or annotate it with @Internal.\
+            The modules of the cluster, the server, the groups and the tools accept no new public \
+            API. Make each declaration package-private, move it to an 'internal' package or \
+            annotate it with @Internal.\
             """;
     private static final String STALE =
             "These lines of sierra-api-check/accepted-breaks.txt match no break. Delete them.";

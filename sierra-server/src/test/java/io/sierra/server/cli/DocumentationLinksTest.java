@@ -32,13 +32,16 @@ class DocumentationLinksTest {
                     "sierra-bench/src",
                     "sierra-cluster/src",
                     "sierra-dist/src",
+                    "sierra-groups/src",
                     "sierra-kafka-connect/src",
                     "sierra-protocol/src",
                     "sierra-server/src",
+                    "sierra-server-common/src",
                     "sierra-spring-boot-starter/src",
                     "sierra-storage/src",
                     "sierra-system-tests/src",
-                    "sierra-testcontainers/src");
+                    "sierra-testcontainers/src",
+                    "sierra-tools/src");
     private static final Pattern LINK = Pattern.compile("\\[([^\\]]*)]\\(([^)#]*)#?([^)]*)\\)");
     private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");

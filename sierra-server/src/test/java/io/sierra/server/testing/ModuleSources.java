@@ -7,15 +7,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Lists the source files of a module's jar, including those of deprecated classes. */
+/** Lists the source files of the modules' jars, including those of deprecated classes. */
 public final class ModuleSources {
     private ModuleSources() {}
 
-    public static List<Path> of(String module) throws IOException {
-        List<Path> files = new ArrayList<>(filesIn(Path.of("..", module, "src/main/java")));
-        Path deprecated = Path.of("..", module, "src/compat/java");
-        if (Files.exists(deprecated)) {
-            files.addAll(filesIn(deprecated));
+    public static List<Path> of(String... modules) throws IOException {
+        List<Path> files = new ArrayList<>();
+        for (String module : modules) {
+            files.addAll(filesIn(Path.of("..", module, "src/main/java")));
+            Path deprecated = Path.of("..", module, "src/compat/java");
+            if (Files.exists(deprecated)) {
+                files.addAll(filesIn(deprecated));
+            }
         }
         return files;
     }
