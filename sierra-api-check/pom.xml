@@ -10,7 +10,7 @@
   </parent>
   <artifactId>sierra-api-check</artifactId>
   <name>SierraDB API check</name>
-  <description>Fails the build if the public API changes incompatibly. See docs/internals/api-compatibility.md.</description>
+  <description>Fails the build if the public API changes incompatibly. The signature files of all published modules belong here.</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>

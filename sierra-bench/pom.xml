@@ -10,6 +10,7 @@
   </parent>
   <artifactId>sierra-bench</artifactId>
   <name>SierraDB benchmarks</name>
+  <description>JMH microbenchmarks of the request path. Benchmarks of running servers belong in the directory bench.</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>

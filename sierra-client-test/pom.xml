@@ -10,7 +10,7 @@
   </parent>
   <artifactId>sierra-client-test</artifactId>
   <name>SierraDB client, for tests</name>
-  <description>Scenarios for the rules of an application, and a store in memory.</description>
+  <description>Test support for applications: scenarios for deciders, and an in-memory store. The tests of sierra-client that need a server also belong here.</description>
 
   <properties>
     <tests.forks>2</tests.forks>

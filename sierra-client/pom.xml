@@ -10,7 +10,7 @@
   </parent>
   <artifactId>sierra-client</artifactId>
   <name>SierraDB client</name>
-  <description>A client with typed events, commands that are carried out once, subscriptions and read models.</description>
+  <description>The Java client, with typed events, idempotent commands, subscriptions and read models. The client runs on Java 17, and requires only sierra-protocol.</description>
 
   <properties>
     <!-- Programs that use this module may be on Java 17. -->

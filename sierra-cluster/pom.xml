@@ -10,7 +10,7 @@
   </parent>
   <artifactId>sierra-cluster</artifactId>
   <name>SierraDB partitions and replication</name>
-  <description>Partitions and their replication by quorum.</description>
+  <description>A node: partitions, quorum replication, membership, routing and subscriptions. File formats belong in sierra-storage, and client connections in sierra-server.</description>
 
   <properties>
     <tests.forks>2</tests.forks>

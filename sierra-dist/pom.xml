@@ -11,7 +11,7 @@
   <artifactId>sierra-dist</artifactId>
   <packaging>pom</packaging>
   <name>SierraDB packages</name>
-  <description>What is installed: an archive for Linux, macOS and WSL, and a Debian package.</description>
+  <description>The release archive for Linux, macOS and WSL, and the Debian package. Packaging files and the tests of an installation belong here.</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>sierra-kafka-connect</artifactId>
   <name>SierraDB source connector for Kafka Connect</name>
-  <description>Publishes the events of a store to a Kafka topic.</description>
+  <description>A source connector that publishes the events of a store to a Kafka topic. The connector runs in a Kafka Connect worker, and reads the store as a client.</description>
 
   <properties>
     <!-- Connect workers may run on Java 17. -->

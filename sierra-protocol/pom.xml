@@ -10,7 +10,7 @@
   </parent>
   <artifactId>sierra-protocol</artifactId>
   <name>SierraDB protocol types</name>
-  <description>Ids, events, versions and replies that the server, the client and the storage engine share.</description>
+  <description>The ids, events, versions and replies that the server, the client and the storage engine share. Code that uses files or the network belongs in other modules.</description>
 
   <properties>
     <!-- Programs that use this module may be on Java 17. -->

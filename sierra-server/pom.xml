@@ -10,7 +10,7 @@
   </parent>
   <artifactId>sierra-server</artifactId>
   <name>SierraDB server</name>
-  <description>The server, and the commands of sierradb.</description>
+  <description>The server: connections, commands, access control, retention, the admin port and the sierradb executable. Code that the consumer groups or the tools also need belongs in sierra-server-common.</description>
 
   <properties>
     <tests.forks>4</tests.forks>

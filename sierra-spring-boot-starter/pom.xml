@@ -10,7 +10,7 @@
   </parent>
   <artifactId>sierra-spring-boot-starter</artifactId>
   <name>SierraDB for Spring Boot</name>
-  <description>Typed events, command handlers, projections and reactions as beans of Spring Boot 4.</description>
+  <description>Typed events, command handlers, projections and reactions as Spring Boot 4 beans. Behavior that does not need Spring belongs in sierra-client.</description>
 
   <properties>
     <!-- Programs that use this module may be on Java 17. -->

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>sierra-storage</artifactId>
   <name>SierraDB storage engine</name>
-  <description>The event store without a server, for use inside a program.</description>
+  <description>The storage engine: segments, indexes, erasure, backup and repair. The engine needs no server or network, so an application can embed it.</description>
 
   <properties>
     <tests.forks>2</tests.forks>

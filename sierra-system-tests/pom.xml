@@ -10,7 +10,7 @@
   </parent>
   <artifactId>sierra-system-tests</artifactId>
   <name>SierraDB system tests</name>
-  <description>Crash tests of real server processes; bin/crash-test runs them for any duration.</description>
+  <description>Crash and upgrade tests of real server processes. The system tier runs a few rounds, and bin/crash-test runs any number.</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>

@@ -10,7 +10,7 @@
   </parent>
   <artifactId>sierra-testcontainers</artifactId>
   <name>SierraDB in a container, for tests</name>
-  <description>A server of its own for a test, by Testcontainers.</description>
+  <description>A Testcontainers module that starts a SierraDB server for a test. Test support that needs no container belongs in sierra-client-test.</description>
 
   <properties>
     <!-- Programs that use this module may be on Java 17. -->

@@ -1,4 +1,7 @@
-/** Runs SierraDB in Testcontainers. See {@link io.sierra.testcontainers.SierraContainer}. */
+/**
+ * Runs a SierraDB server in a container, for the tests of an application. Start with {@link
+ * io.sierra.testcontainers.SierraContainer}.
+ */
 @NullMarked
 package io.sierra.testcontainers;
 

@@ -1,6 +1,7 @@
 /**
- * Code shared by the subcommands: error reporting, the progress bar, and JSON helpers. Start with
- * {@link io.sierra.server.cli.tool.ToolCommand}, the base class of all subcommands.
+ * The base of {@code sierra-tools}, whose subcommands work on files or as a client and never start
+ * a server. Start with {@link ToolCommand}, the base class of the subcommands in {@code cli.store},
+ * {@code cli.cluster} and {@code cli.transfer}.
  */
 @NullMarked
 package io.sierra.server.cli.tool;
