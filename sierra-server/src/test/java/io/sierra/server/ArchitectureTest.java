@@ -108,6 +108,14 @@ final class ArchitectureTest {
     @ArchTest
     static final ArchRule jgroups = confineLibraryTo("cluster.transport", "org.jgroups..");
 
+        /** Agrona's buffers and queues need a JVM flag that an embedding application may not set. */
+    @ArchTest
+    static final ArchRule onlyCollectionsComeFromAgrona =
+            noClasses()
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage("org.agrona", "org.agrona.concurrent..");
+
     @ArchTest
     static final ArchRule onlyTheIoPackageUsesFileChannel =
             noClasses()

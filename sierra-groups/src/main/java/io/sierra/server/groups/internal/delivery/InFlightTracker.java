@@ -1,5 +1,9 @@
 package io.sierra.server.groups.internal.delivery;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+
+
 import io.sierra.cluster.subscription.Positions;
 import io.sierra.server.groups.Unacknowledged;
 import io.sierra.server.groups.internal.FailedStream;
@@ -19,7 +23,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import org.agrona.ExpandableArrayBuffer;
+
 import org.agrona.collections.Long2LongHashMap;
 import org.agrona.collections.LongArrayQueue;
 import org.jspecify.annotations.Nullable;
@@ -153,7 +157,7 @@ public final class InFlightTracker {
     private final List<PartitionProgress> suspected = new ArrayList<>();
 
     /** The stream and version of the last event sent. */
-    private final ExpandableArrayBuffer lastStream = new ExpandableArrayBuffer();
+    private byte[] lastStream = new byte[0];
 
     private int lastStreamLengthBytes;
     private long lastVersion;
@@ -205,8 +209,10 @@ public final class InFlightTracker {
     public synchronized void onSent(long cursor, EventView event) {
         onSent(cursor, event.partitionId(), event.partitionSequence(), /* only= */ null);
         lastStreamLengthBytes = event.streamIdLengthBytes();
-        lastStream.checkLimit(lastStreamLengthBytes);
-        event.copyStreamId(lastStream.byteArray(), 0);
+        if (lastStream.length < lastStreamLengthBytes) {
+            lastStream = new byte[lastStreamLengthBytes];
+        }
+        event.copyStreamId(lastStream, 0);
         lastVersion = event.streamVersion();
     }
 
@@ -216,7 +222,8 @@ public final class InFlightTracker {
     public synchronized void onSent(
             long cursor, int partitionId, long sequence, Unacknowledged.@Nullable Event only) {
         if (only != null) {
-            lastStreamLengthBytes = lastStream.putStringWithoutLengthUtf8(0, only.stream());
+            lastStream = only.stream().getBytes(UTF_8);
+            lastStreamLengthBytes = lastStream.length;
             lastVersion = only.version();
         }
         add(cursor, partitionId, sequence).next = sequence + 1;
@@ -576,7 +583,7 @@ public final class InFlightTracker {
         if (nextCursor <= partition.firstCursor || partition.next <= sequenceOf(event)) {
             return null;
         }
-        String stream = lastStream.getStringWithoutLengthUtf8(0, lastStreamLengthBytes);
+        String stream = new String(lastStream, 0, lastStreamLengthBytes, UTF_8);
         return new Unacknowledged.Event(partition.id, sequenceOf(event), stream, lastVersion);
     }
 
