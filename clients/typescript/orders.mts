@@ -17,8 +17,8 @@ function saveStatus(db: DatabaseSync, event: Event): void {
   db.prepare("REPLACE INTO orders VALUES (?, ?)").run(event.stream, event.name);
 }
 
-function sendReceipt(event: Event): void {
-  console.log("receipt for", event.stream);
+function sendEmail(event: Event): void {
+  console.log("email for", event.stream);
 }
 
 const store = await Store.connect("redis://127.0.0.1:9090");
@@ -32,9 +32,9 @@ console.log(await store.decide((tx) => pay(tx, "order-17")));
 // Project: build a SQL read model from the events of all orders.
 const db = new DatabaseSync(":memory:");
 db.exec("CREATE TABLE orders (id TEXT PRIMARY KEY, status TEXT)");
-const filter = { prefixes: ["order-"] };
+const filter = { prefixes: ["order-"], names: ["OrderPlaced", "OrderPaid"] };
 await store.project("orders", db, { handler: saveStatus, filter, untilCaughtUp: true });
 console.log(JSON.stringify(db.prepare("SELECT * FROM orders").all()));
 
 // Work: handle each payment at least once, until you press Ctrl-C.
-await store.work("receipts", sendReceipt, { names: ["OrderPaid"] });
+await store.work("emails", sendEmail, { names: ["OrderPaid"] });

@@ -20,8 +20,8 @@ def set_status(db: sqlite3.Connection, event: Event) -> None:
     db.execute("REPLACE INTO orders VALUES (?, ?)", (event.stream, event.name))
 
 
-def send_receipt(event: Event) -> None:
-    print("receipt for", event.stream, flush=True)
+def send_email(event: Event) -> None:
+    print("email for", event.stream, flush=True)
 
 
 with Store.connect("redis://127.0.0.1:9090") as store, suppress(KeyboardInterrupt):
@@ -33,8 +33,9 @@ with Store.connect("redis://127.0.0.1:9090") as store, suppress(KeyboardInterrup
     # Project: apply each event to a SQL table exactly once.
     db = sqlite3.connect(":memory:")
     db.execute("CREATE TABLE orders (stream TEXT PRIMARY KEY, status TEXT)")
-    store.project("orders", db, handler=set_status, filter=Filter(prefixes=["order-"]), until_caught_up=True)
+    changes = Filter(prefixes=["order-"], names=["OrderPlaced", "OrderPaid"])
+    store.project("orders", db, handler=set_status, filter=changes, until_caught_up=True)
     print(dict(db.execute("SELECT stream, status FROM orders ORDER BY stream")))
 
     # Work: handle each payment at least once, until you press Ctrl-C.
-    store.work("receipts", handler=send_receipt, filter=Filter(names=["OrderPaid"]))
+    store.work("emails", handler=send_email, filter=Filter(names=["OrderPaid"]))

@@ -45,25 +45,26 @@ def set_status(db: sqlite3.Connection, event: Event) -> None:
 def list_orders() -> None:
     db = sqlite3.connect("orders.db")
     db.execute("CREATE TABLE IF NOT EXISTS orders (stream TEXT PRIMARY KEY, status TEXT)")
-    store.project("orders", db, handler=set_status, filter=Filter(prefixes=["order-"]), until_caught_up=True)
+    changes = Filter(prefixes=["order-"], names=["OrderPlaced", "OrderPaid", "OrderExpired"])
+    store.project("orders", db, handler=set_status, filter=changes, until_caught_up=True)
     for stream, status in db.execute("SELECT stream, status FROM orders ORDER BY stream"):
         print(stream, status)
 
 
-def send_receipt(event: Event) -> None:
+def send_email(event: Event) -> None:
     outbox = Path("outbox")
     if not outbox.is_dir():
         print("no outbox for", event.stream, flush=True)
         raise Park("the directory outbox is missing")
     (outbox / f"{event.id}.txt").write_text(f"Thank you for {event.stream}.\n", encoding="utf-8")
-    print("receipt for", event.stream, flush=True)
+    print("email for", event.stream, flush=True)
 
 
 def run_worker() -> None:
     stop = threading.Event()
     signal.signal(signal.SIGINT, lambda *_: stop.set())
     signal.signal(signal.SIGTERM, lambda *_: stop.set())
-    store.work("receipts", handler=send_receipt, filter=Filter(names=["OrderPaid"]), max_deliveries=5, stop=stop)
+    store.work("emails", handler=send_email, filter=Filter(names=["OrderPaid"]), max_deliveries=5, stop=stop)
 
 
 if __name__ == "__main__":

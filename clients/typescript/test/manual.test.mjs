@@ -14,7 +14,7 @@ const options = { skip: url ? sqlite.skip : "STORE_URL is not set", timeout: 120
 
 test("the program of the manual decides, projects and works", options, async (t) => {
   const id = randomUUID(); // other tests share the server
-  const withUniqueNames = (text) => text.replace(/order-|OrderPaid|receipts/g, (name) => id + name);
+  const withUniqueNames = (text) => text.replace(/order-|OrderPaid|emails/g, (name) => id + name);
   const source = readFileSync("orders.mts", "utf8").replace("redis://127.0.0.1:9090", url);
   const program = ts.transpile(withUniqueNames(source), { module: "esnext", target: "esnext" });
 
@@ -26,11 +26,11 @@ test("the program of the manual decides, projects and works", options, async (t)
   const lines = [];
   for await (const line of createInterface(child.stdout)) {
     lines.push(line);
-    if (line.startsWith("receipt")) child.kill("SIGINT");
+    if (line.startsWith("email")) child.kill("SIGINT");
   }
 
   const expected =
-    'paid\nthe order is not open\n[{"id":"order-17","status":"OrderPaid"}]\nreceipt for order-17';
+    'paid\nthe order is not open\n[{"id":"order-17","status":"OrderPaid"}]\nemail for order-17';
   assert.equal(lines.join("\n"), withUniqueNames(expected));
   assert.deepEqual(await exit, [0, null]);
 });

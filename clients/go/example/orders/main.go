@@ -1,4 +1,4 @@
-// Pays an order, builds a read model and sends receipts.
+// Pays an order, builds a read model and sends emails.
 package main
 
 import (
@@ -45,8 +45,8 @@ func setStatus(ctx context.Context, tx *sql.Tx, event sierradb.Event) error {
 	return err
 }
 
-func sendReceipt(_ context.Context, event sierradb.Event) error {
-	_, err := fmt.Println("receipt for", event.Stream)
+func sendEmail(_ context.Context, event sierradb.Event) error {
+	_, err := fmt.Println("email for", event.Stream)
 	return err
 }
 
@@ -72,7 +72,8 @@ func main() {
 	defer db.Close()
 	_, err = db.Exec("CREATE TABLE IF NOT EXISTS orders (id TEXT PRIMARY KEY, status TEXT)")
 	check(err)
-	options := sierradb.ProjectOptions{Filter: sierradb.Filter{Prefixes: []string{"order-"}}, UntilCaughtUp: true}
+	changes := sierradb.Filter{Prefixes: []string{"order-"}, Names: []string{"OrderPlaced", "OrderPaid"}}
+	options := sierradb.ProjectOptions{Filter: changes, UntilCaughtUp: true}
 	check(store.Project(ctx, "orders", db, options, setStatus))
 	var status string
 	check(db.QueryRow("SELECT status FROM orders WHERE id = ?", order).Scan(&status))
@@ -80,7 +81,7 @@ func main() {
 
 	// Work: handle each payment at least once, until you press Ctrl-C.
 	payments := sierradb.Filter{Names: []string{"OrderPaid"}}
-	check(store.WorkWith(ctx, "receipts", sierradb.WorkOptions{Filter: payments}, sendReceipt))
+	check(store.WorkWith(ctx, "emails", sierradb.WorkOptions{Filter: payments}, sendEmail))
 }
 
 func check(err error) {

@@ -15,7 +15,7 @@ func TestProgramOfTheManual(t *testing.T) { with(t, sqliteDrivers, runProgramOfT
 func runProgramOfTheManual(f *fixture) {
 	id := rand.Text() // other tests share the server
 	names := strings.NewReplacer(
-		"redis://127.0.0.1:9090", f.url, "order-", id+"-", "OrderPaid", "Paid"+id, "receipts", id)
+		"redis://127.0.0.1:9090", f.url, "order-", id+"-", "OrderPaid", "Paid"+id, "emails", id)
 	program := filepath.Join(f.TempDir(), "orders")
 	source := names.Replace(string(must(os.ReadFile("../../example/orders/main.go"))))
 	f.succeeds(os.WriteFile(program+".go", []byte(source), 0o600))
@@ -28,7 +28,7 @@ func runProgramOfTheManual(f *fixture) {
 	process.Stderr = os.Stderr
 	lines := bufio.NewScanner(must(process.StdoutPipe()))
 	f.succeeds(process.Start())
-	for _, line := range []string{"paid", "the order is not open", "order-17 OrderPaid", "receipt for order-17"} {
+	for _, line := range []string{"paid", "the order is not open", "order-17 OrderPaid", "email for order-17"} {
 		lines.Scan()
 		if want := names.Replace(line); lines.Text() != want {
 			f.Errorf("got the line %q, want %q", lines.Text(), want)

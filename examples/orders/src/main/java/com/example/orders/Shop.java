@@ -55,7 +55,7 @@ final class Shop {
         events.follow().streamsWithPrefix("order-{").start(open::on);
         DataSource database = JdbcConnectionPool.create("jdbc:h2:./target/shop", "", "");
         Customers customers = new Customers(database, events);
-        events.processor("receipts", 1).forEach(database, Shop::sendReceipt);
+        events.processor("emails", 1).forEach(database, Shop::sendEmail);
 
         Shop shop = new Shop(new Orders(client), open, customers);
         HttpServer server = HttpServer.create(new InetSocketAddress("localhost", 8080), 0);
@@ -69,10 +69,10 @@ final class Shop {
     }
 
     /** Stands in for a mail service, which would use the id to ignore duplicate requests. */
-    private static void sendReceipt(Recorded<ShopEvent> stored) {
+    private static void sendEmail(Recorded<ShopEvent> stored) {
         if (stored.event() instanceof PaymentReceived payment) {
-            CommandId id = CommandId.causedBy("receipts", stored);
-            System.out.println("receipt " + id.id() + " for " + payment.amount());
+            CommandId id = CommandId.causedBy("emails", stored);
+            System.out.println("email " + id.id() + " for " + payment.amount());
         }
     }
 

@@ -149,7 +149,7 @@ class ClientManualTest {
                             Placed[customer=c-9, total=12.50]
                             Paid[payment=p-1]
                             {order-17=Paid[payment=p-1]}
-                            receipt for order-17
+                            email for order-17
                             """);
         }
     }

@@ -57,17 +57,17 @@ class FirstProgramTest {
             ProcessBuilder terminal = new ProcessBuilder("sh", "-ec", script.replace("9090", port));
             terminal.directory(clone.toFile()).environment().remove("PYTHONPATH");
 
-            assertThat(outputUntilTheReceipt(terminal)).endsWith(expected);
+            assertThat(outputUntilTheEmail(terminal)).endsWith(expected);
         }
     }
 
-    private static String outputUntilTheReceipt(ProcessBuilder terminal) throws IOException {
+    private static String outputUntilTheEmail(ProcessBuilder terminal) throws IOException {
         Process shell = terminal.redirectErrorStream(true).start();
         StringBuilder output = new StringBuilder();
         try (BufferedReader lines = shell.inputReader(UTF_8)) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 output.append(line).append('\n');
-                if (line.startsWith("receipt")) {
+                if (line.startsWith("email")) {
                     break;
                 }
             }

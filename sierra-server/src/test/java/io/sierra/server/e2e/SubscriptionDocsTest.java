@@ -148,7 +148,7 @@ class SubscriptionDocsTest {
         assertThat(commands)
                 .contains(
                         "EERASE order-7 12 12",
-                        "EGROUP receipts FROM START",
+                        "EGROUP emails FROM START",
                         "ERETAIN CLOCK 2026-12-27");
     }
 
