@@ -162,6 +162,7 @@ nav:
       - reference/feed.md
       - reference/consumer-groups.md
       - reference/kafka.md
+      - reference/clients.md
       - reference/java-client.md
       - reference/spring-configuration.md
       - reference/redis-compatibility.md
