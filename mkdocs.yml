@@ -1,6 +1,8 @@
 # The documentation site. Build it with .ci/site.
 site_name: SierraDB
 site_description: A replicated database for event sourcing that speaks the Redis protocol
+# Without SITE_URL, the links in llms.txt start at the root of the host.
+site_url: !ENV [SITE_URL, ""]
 site_dir: target/site
 use_directory_urls: false
 # Once the repository is public, set repo_url. Links to source files then lead there instead of to copies.
@@ -27,13 +29,27 @@ plugins:
   - search:
       # Also splits names such as sync.policy and scrub_state into words.
       separator: '[\s\-,:;!?=\[\]()"`/._]+'
+  - llmstxt:
+      full_output: llms-full.txt
+      markdown_description: >-
+        SierraDB is not Redis: streams of events are its only data type, and it has its own commands, such as
+        `EAPPEND`, `ESCAN` and `EFEED`. The command reference lists every supported command with its syntax.
+        The clients for Python, TypeScript and Go provide `decide`, `project` and `work`.
+      sections:
+        Start: [start/*.md]
+        Concepts: [concepts/*.md]
+        Develop: [develop/*.md]
+        Java: [java/*.md]
+        Reference: [reference/*.md] # includes the commands
+        Operate: [operate/*.md]
 
 hooks:
   - .ci/mkdocs/hooks.py
 
 markdown_extensions:
   - tables
-  - pymdownx.highlight
+  - pymdownx.highlight:
+      pygments_lang_class: true # keeps the languages of code blocks in llms-full.txt
   - pymdownx.superfences
   - toc:
       permalink: true
