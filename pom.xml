@@ -107,9 +107,8 @@
     <tests.integration.phase>integration-test</tests.integration.phase>
     <tests.integration.tags>integration &amp; !system</tests.integration.tags>
     <tests.reports>surefire-reports</tests.reports>
-        <tests.fullScale>false</tests.fullScale>
+    <tests.fullScale>false</tests.fullScale>
     <tests.exhaustive>false</tests.exhaustive>
-
     <tests.system.excluded>true</tests.system.excluded>
     <!-- Hundreds of tests log in. The server's system tests hash passwords at the production cost. -->
     <tests.passwordIterations>1000</tests.passwordIterations>
@@ -425,7 +424,11 @@
             <doclint>all,-missing</doclint>
             <excludePackageNames>*.internal:*.internal.*</excludePackageNames>
             <quiet>true</quiet>
-            <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+            <additionalJOptions>
+              <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+              <additionalJOption>-J-XX:+UseSerialGC</additionalJOption>
+              <additionalJOption>-J-Xms256m</additionalJOption>
+            </additionalJOptions>
             <notimestamp>true</notimestamp>
             <detectOfflineLinks>false</detectOfflineLinks>
             <!-- Examples are tests, so that they stay true. -->
@@ -510,7 +513,8 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
         <configuration>
-          <argLine>${jvm.flags} -ea -Xmx1g -Xmn256m -XX:MetaspaceSize=256m -XX:+UseSerialGC -Dio.netty.jfr.enabled=false ${tests.pages} ${tests.compiler} @{tests.tmpdir} @{tests.agent}</argLine>
+          <!-- With C1 alone, the default code cache is so small that it triggers full collections. -->
+          <argLine>${jvm.flags} -ea -Xmx1g -Xmn256m -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:+UseSerialGC -Dio.netty.jfr.enabled=false ${tests.pages} ${tests.compiler} @{tests.tmpdir} @{tests.agent}</argLine>
           <trimStackTrace>false</trimStackTrace>
           <forkCount>${tests.forks}</forkCount>
           <!-- Output goes to target/surefire-reports; FailedTestOutputPrinter reports failed tests on the console. -->
@@ -523,7 +527,6 @@
             <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
             <sierra.fullScale>${tests.fullScale}</sierra.fullScale>
             <sierra.exhaustive>${tests.exhaustive}</sierra.exhaustive>
-
             <sierra.passwordIterations>${tests.passwordIterations}</sierra.passwordIterations>
             <sierra.countWaitMillis>5000</sierra.countWaitMillis>
             <sierra.pendingSealLimit>${tests.pendingSealLimit}</sierra.pendingSealLimit>
@@ -653,7 +656,7 @@
       </properties>
     </profile>
     <profile>
-            <!-- ./mvnw -Psystem,exhaustive verify: the system tier without sampling, and the long-running tests. -->
+      <!-- ./mvnw -Psystem,exhaustive verify: the system tier without sampling, and the long-running tests. -->
       <id>exhaustive</id>
       <properties>
         <tests.integration.tags>system | scaled | sampled | soak</tests.integration.tags>

@@ -1,4 +1,4 @@
-# Runs the long tests and measures coverage, once a week and on demand.
+# Runs the long tests and all cases of the tests that .ci/run samples, and measures coverage, once a week and on demand.
 name: soak
 
 on:
@@ -12,7 +12,7 @@ permissions:
 jobs:
   soak:
     runs-on: ubuntu-24.04
-    timeout-minutes: 350
+    timeout-minutes: 350 # the five hours include the installations and the exhaustive tests
     steps:
       - uses: actions/checkout@v5
         with:
@@ -20,9 +20,11 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: 25, cache: maven}
+      - uses: actions/setup-node@v5
+        with: {node-version: 22}
       - uses: mamba-org/setup-micromamba@v3.1.0 # the release lookup of 3.2.0 fails intermittently
         with: {init-shell: none}
-      - name: Run bin/soak as root, which the disk and network faults need
+      - name: Run bin/soak as root, which the installations and the disk and network faults need
         run: sudo --preserve-env --set-home env -u XDG_CONFIG_HOME "PATH=$PATH" bin/soak --for 5h --fail-on-skip
 
   coverage:

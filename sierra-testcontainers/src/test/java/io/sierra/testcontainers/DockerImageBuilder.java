@@ -22,13 +22,20 @@ public final class DockerImageBuilder {
 
     private DockerImageBuilder() {}
 
-    /** Builds the image and returns its name; skips the test with a message if it cannot. */
+    /**
+     * Builds the image and returns its name; skips the test with a message if it cannot. The
+     * property {@code sierra.image} names an existing image to use instead.
+     */
     public static String name() throws IOException, InterruptedException {
         Path archive = Path.of(System.getProperty("sierra.archive", ""));
         require(
                 Files.isRegularFile(archive),
                 "there is no " + archive + "; ./mvnw package makes it");
         require(isEngineUsable(), "there is no Docker engine that Testcontainers can use");
+        String existing = System.getProperty("sierra.image", "");
+        if (!existing.isEmpty()) {
+            return existing;
+        }
         for (String image : baseImages()) {
             require(isAvailable(image), "the engine has no image " + image + " and cannot pull it");
         }

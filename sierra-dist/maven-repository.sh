@@ -1,0 +1,15 @@
+# Creates local Maven repositories for .ci/run and bin/try-release, which source this file.
+# shellcheck shell=bash
+
+# The new repository has the libraries that the user has downloaded, and no artifact of this project. Maven rewrites
+# its metadata files in place, so only jars and POMs are shared.
+create_maven_repository() ( # absolute path
+  mkdir "$1"
+  cd ~/.m2/repository 2>/dev/null || return 0
+  # Hard links work only within one file system.
+  copy_libraries --link --target-directory "$1" 2>/dev/null || copy_libraries --remove-destination --target-directory "$1"
+)
+
+copy_libraries() { # options of cp
+  find . -name 'sierra*' -prune -o \( -name '*.jar' -o -name '*.pom' \) -exec cp --parents "$@" {} +
+}
