@@ -400,14 +400,44 @@ final class NodeLauncher implements ServerLauncher {
 
     static FrontEndOptions frontEndOptions(Settings settings) {
         Settings.Limits limits = settings.limits();
-        HeapBudget heap = HeapBudget.ofThisProcess();
-        long memoryBytes = heap.clientBytes(limits.memoryBytes());
-        int outputBytes = Math.toIntExact(limits.outputBufferBytes());
-        FrontEndOptions defaults =
-                FrontEndOptions.defaultsAt(resolve(settings.network().clientAddress()));
-        return new FrontEndOptions(
-                defaults.clientAddress(),
-                settings.threads().eventLoops(),
+        long memoryBytes = HeapBudget.ofThisProcess().clientBytes(limits.memoryBytes());
+        return FrontEndOptions.of(
+                /* peerId= */ UUID.randomUUID().toString(),
+                new FrontEndOptions.Listener(
+                        resolve(settings.network().clientAddress()),
+                        settings.threads().eventLoops(),
+                        maxConnections(settings),
+                        settings.network().keepaliveSeconds()),
+                requestRules(settings),
+                new FrontEndOptions.BufferLimits(
+                        limits.commandsInFlight(),
+                        Math.min(limits.bytesInFlight(), memoryBytes / APPENDS_DIVISOR),
+                        Math.toIntExact(limits.outputBufferBytes()),
+                        memoryBytes),
+                new FrontEndOptions.ReadLimits(
+                        settings.threads().read(),
+                        (int) Math.min(limits.pageBytes(), memoryBytes / PAGE_DIVISOR),
+                        limits.maxBlockMillis()),
+                new FrontEndOptions.SlowLogLimits(
+                        settings.slowLog().slowerThanMicros(), settings.slowLog().maxLength()),
+                new FrontEndOptions.GroupLimits(
+                        settings.group().memberTimeoutMillis(), settings.stream().maxDeliveries()));
+    }
+
+    /** Returns the configured limit, reduced to fit the heap and the open file limit. */
+    private static int maxConnections(Settings settings) {
+        int nodeCount = settings.cluster() == null ? 0 : settings.cluster().nodeCount();
+        return OpenFileLimit.ofThisProcess()
+                .connections(
+                        HeapBudget.ofThisProcess().connections(settings.limits().maxConnections()),
+                        settings.bucket().count(),
+                        settings.threads().eventLoops(),
+                        OpenFileLimit.reservedFiles(settings.threads().read(), nodeCount));
+    }
+
+    private static FrontEndOptions.RequestRules requestRules(Settings settings) {
+        Settings.Limits limits = settings.limits();
+        return new FrontEndOptions.RequestRules(
                 switch (settings.network().defaultProtocol()) {
                     case AUTO -> DefaultProtocol.AUTO;
                     case RESP2 -> DefaultProtocol.RESP2;
@@ -420,32 +450,7 @@ final class NodeLauncher implements ServerLauncher {
                         limits.maxArrayLength(),
                         limits.maxNesting(),
                         Math.toIntExact(limits.maxInlineBytes())),
-                OpenFileLimit.ofThisProcess()
-                        .connections(
-                                heap.connections(limits.maxConnections()),
-                                settings.bucket().count(),
-                                settings.threads().eventLoops(),
-                                OpenFileLimit.reservedFiles(
-                                        settings.threads().read(),
-                                        settings.cluster() == null
-                                                ? 0
-                                                : settings.cluster().nodeCount())),
-                limits.commandsInFlight(),
-                Math.min(limits.bytesInFlight(), memoryBytes / APPENDS_DIVISOR),
-                outputBytes,
-                outputBytes / 4,
-                memoryBytes,
-                settings.threads().read(),
-                defaults.readerQueueLength(),
-                (int) Math.min(limits.pageBytes(), memoryBytes / PAGE_DIVISOR),
-                limits.maxBlockMillis(),
-                UUID.randomUUID().toString(),
-                settings.stream().idsLikeOptions(),
-                settings.network().keepaliveSeconds(),
-                settings.slowLog().slowerThanMicros(),
-                settings.slowLog().maxLength(),
-                settings.group().memberTimeoutMillis(),
-                settings.stream().maxDeliveries());
+                settings.stream().idsLikeOptions());
     }
 
     static InetSocketAddress resolve(HostAndPort address) {

@@ -1,5 +1,6 @@
 package io.sierra.server.connection;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.info.SlowLog;
 import io.sierra.server.resp.RespLimits;
 import java.net.InetSocketAddress;
@@ -62,6 +63,8 @@ public record FrontEndOptions(
     /** Large enough for libraries that send a pipeline of 50,000 appends before reading a reply. */
     private static final int OUTPUT_HIGH_BYTES = 16 << 20;
 
+    private static final int OUTPUT_LOW_DIVISOR = 4;
+    private static final int READER_QUEUE_LENGTH = 8192;
     private static final int MAX_BLOCK_MILLIS = 3_600_000;
     private static final int DEFAULT_KEEPALIVE_SECONDS = 300;
     private static final int DEFAULT_SLOWER_THAN_MICROS = 100_000;
@@ -223,6 +226,65 @@ public record FrontEndOptions(
                 DEFAULT_MEMBER_TIMEOUT_MILLIS);
     }
 
+    @Internal
+    public record Listener(
+            InetSocketAddress address, int eventLoops, int maxConnections, int keepaliveSeconds) {}
+
+    @Internal
+    public record RequestRules(
+            DefaultProtocol defaultProtocol,
+            boolean strictVersioning,
+            RespLimits respLimits,
+            Set<String> idsLikeOptions) {}
+
+    @Internal
+    public record BufferLimits(
+            int maxInFlight, long maxInFlightBytes, int outputBytes, long memoryBytes) {}
+
+    @Internal
+    public record ReadLimits(int threads, int pageBytes, int maxBlockMillis) {}
+
+    @Internal
+    public record SlowLogLimits(int slowerThanMicros, int length) {}
+
+    @Internal
+    public record GroupLimits(int memberTimeoutMillis, int maxDeliveries) {}
+
+    /** Creates options from groups of related settings. */
+    @Internal
+    public static FrontEndOptions of(
+            String peerId,
+            Listener listener,
+            RequestRules requests,
+            BufferLimits buffers,
+            ReadLimits reads,
+            SlowLogLimits slowLog,
+            GroupLimits groups) {
+        return new FrontEndOptions(
+                listener.address,
+                listener.eventLoops,
+                requests.defaultProtocol,
+                requests.strictVersioning,
+                requests.respLimits,
+                listener.maxConnections,
+                buffers.maxInFlight,
+                buffers.maxInFlightBytes,
+                buffers.outputBytes,
+                buffers.outputBytes / OUTPUT_LOW_DIVISOR,
+                buffers.memoryBytes,
+                reads.threads,
+                READER_QUEUE_LENGTH,
+                reads.pageBytes,
+                reads.maxBlockMillis,
+                peerId,
+                requests.idsLikeOptions,
+                listener.keepaliveSeconds,
+                slowLog.slowerThanMicros,
+                slowLog.length,
+                groups.memberTimeoutMillis,
+                groups.maxDeliveries);
+    }
+
     /** Returns the defaults. Event loops and reader threads each number half the processors. */
     public static FrontEndOptions defaultsAt(InetSocketAddress clientAddress) {
         int half = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
@@ -236,10 +298,10 @@ public record FrontEndOptions(
                 4096,
                 64L << 20,
                 OUTPUT_HIGH_BYTES,
-                OUTPUT_HIGH_BYTES / 4,
+                OUTPUT_HIGH_BYTES / OUTPUT_LOW_DIVISOR,
                 256L << 20,
                 Math.max(2, half),
-                8192,
+                READER_QUEUE_LENGTH,
                 1 << 20,
                 60_000,
                 "sierra");
