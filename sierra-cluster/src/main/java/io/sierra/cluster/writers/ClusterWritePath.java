@@ -41,19 +41,15 @@ import io.sierra.cluster.writers.internal.clone.CloneService;
 import io.sierra.cluster.writers.internal.clone.MembershipView;
 import io.sierra.cluster.writers.internal.healing.HealingMessages;
 import io.sierra.cluster.writers.internal.healing.HealingService;
-import io.sierra.cluster.writers.internal.health.BrokenLinkDetector;
 import io.sierra.cluster.writers.internal.health.ClockSkewEstimator;
-import io.sierra.cluster.writers.internal.health.ClusterConnectivity;
 import io.sierra.cluster.writers.internal.health.Heartbeat;
-import io.sierra.cluster.writers.internal.health.HeartbeatMonitor;
-import io.sierra.cluster.writers.internal.health.NodeHealthMonitor;
-import io.sierra.cluster.writers.internal.health.ReplicationLagTracker;
 import io.sierra.cluster.writers.internal.membership.ClusterAvailability;
 import io.sierra.cluster.writers.internal.membership.ClusterManager;
 import io.sierra.cluster.writers.internal.membership.MembershipSnapshot;
 import io.sierra.cluster.writers.internal.membership.NodeRuntime;
 import io.sierra.cluster.writers.internal.membership.OfflineReplicaPoller;
 import io.sierra.cluster.writers.internal.membership.PartitionRecovery;
+import io.sierra.cluster.writers.internal.membership.PeerMonitors;
 import io.sierra.cluster.writers.internal.membership.ProtocolAgreement;
 import io.sierra.cluster.writers.internal.membership.QuorumTracker;
 import io.sierra.cluster.writers.internal.membership.RecoveryMessage;
@@ -75,7 +71,6 @@ import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.bucket.Bucket;
-import io.sierra.storage.deadline.internal.DeadlineClock;
 import io.sierra.storage.deadline.internal.DeadlineOptions;
 import io.sierra.storage.deadline.internal.DeadlineService;
 import io.sierra.storage.internal.BackPressureCounts.Cause;
@@ -86,7 +81,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -122,13 +116,8 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     private final SnapshotCoordinator snapshots;
     private final ClusterErasureReporter erasures;
     private final ReadBarrier barrier;
-    private final HeartbeatMonitor heartbeats;
-    private final ClusterConnectivity connectivity;
-    private final BrokenLinkDetector links;
-    private final NodeHealthMonitor health;
+    private final PeerMonitors monitors;
     private final ClusterAvailability availability;
-    private final ReplicationLagTracker lags = new ReplicationLagTracker(Terms.MAX_NODES);
-    private final ClockSkewEstimator clocks;
     private final QuorumTracker quorums;
     private final ClusterManager manager;
     private final PartitionRecovery recovery;
@@ -149,12 +138,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
             NodeRuntime runtime)
             throws IOException {
         this.runtime = runtime;
-        this.clocks =
-                new ClockSkewEstimator(
-                        Terms.MAX_NODES,
-                        deadlineOptions.clock(),
-                        runtime.nanoClock(),
-                        runtime.randomLong());
+        ClockSkewEstimator clocks = newClockSkewEstimator(deadlineOptions.clock());
         this.options = context.options();
         this.store = store;
         this.partitioning = store.partitioning();
@@ -164,147 +148,38 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         this.known = remote.known();
         known.useClock(runtime.nanoClock());
         this.onBatch = onBatch;
-        this.cloning = cloneService(device, context, cloneOptions);
-        this.visibility =
-                new VisibilityWaiter(
-                        partitioning,
-                        remote.reader(),
-                        this::onReportedEnd,
-                        options.patience(),
-                        runtime.nanoClock());
-        this.replicas =
-                new Replicas(
-                        partitioning,
-                        store.buckets(),
-                        node.writerThreads(),
-                        replicaContext(context, node.writerThreads(), deadlineOptions.clock()),
-                        runtime.nanoClock());
-        this.router =
-                new AppendRouter(
-                        partitioning,
-                        options.nodeIndex(),
-                        known::leaderOf,
-                        replicas::offer,
-                        this::refusalOf,
-                        transport::send,
-                        visibility,
-                        options.patience(),
-                        runtime.nanoClock(),
-                        runtime.clock(),
-                        runtime.random());
-        this.readIndex =
-                new ReadIndexClient(
-                        options.nodeIndex(),
-                        known,
-                        replicas,
-                        transport::send,
-                        visibility,
-                        options.patience(),
-                        runtime.nanoClock(),
-                        runtime.randomLong());
-        this.snapshots =
-                new SnapshotCoordinator(
-                        options.nodeIndex(),
-                        partitioning.partitionCount(),
-                        replicas::pause,
-                        transport::send,
-                        this::nodesThatAreUp,
-                        readIndex::find);
-        this.erasures =
-                new ClusterErasureReporter(
-                        store,
-                        remote,
-                        readIndex::find,
-                        this::stallOf,
-                        () -> nodes().protocol(),
-                        cloning::mayHoldFiles);
+
+        // Replication and appends
+        this.cloning = newCloneService(device, context, cloneOptions);
+        this.visibility = newVisibilityWaiter();
+        this.replicas = newReplicas(context, node.writerThreads(), deadlineOptions.clock());
+        this.router = newRouter(replicas, visibility);
+
+        // Consistent reads
+        this.readIndex = newReadIndexClient(replicas, visibility);
+        this.snapshots = newSnapshotCoordinator(replicas, readIndex);
+        this.erasures = newErasureReporter(readIndex, cloning);
         this.barrier = new ReadBarrier(remote, visibility);
-        this.heartbeats =
-                new HeartbeatMonitor(Terms.MAX_NODES, this::sendHeartbeat, replicas::onNodeGone);
-        this.connectivity =
-                new ClusterConnectivity(
-                        options.nodeIndex(),
-                        known,
-                        heartbeats,
-                        this::voters,
-                        (peer, id) -> nodes().running().isOffline(peer, id),
-                        options.patience());
-        this.links = new BrokenLinkDetector(known, heartbeats::isHeard, runtime.nanoTime());
-        this.health =
-                new NodeHealthMonitor(
-                        options.nodeIndex(),
-                        heartbeats::isHeard,
-                        replicas::allowDormancy,
-                        replicas::setClusterOverloaded,
-                        runtime.nanoTime());
-        heartbeats.tolerate(health::isOverloaded);
-        this.quorums =
-                new QuorumTracker(
-                        partitioning.partitionCount(),
-                        context.table(),
-                        known,
-                        connectivity::hearsLeader,
-                        runtime.nanoTime());
-        this.availability =
-                new ClusterAvailability(
-                        store,
-                        known,
-                        connectivity,
-                        links,
-                        readIndex,
-                        () -> !stall().isEmpty(),
-                        quorums,
-                        this::nodes,
-                        runtime.thread(),
-                        runtime.nanoClock());
-        this.manager =
-                new ClusterManager(
-                        options,
-                        zone,
-                        context.identity(),
-                        store,
-                        device,
-                        new Hello.Layout(partitioning.partitionCount(), segmentSizeBytes),
-                        new ClusterManager.Components(
-                                transport,
-                                context.table(),
-                                remote,
-                                replicas,
-                                router,
-                                visibility,
-                                readIndex,
-                                offlineReplicaPoller(),
-                                erasures,
-                                availability,
-                                heartbeats,
-                                health,
-                                lags,
-                                clocks,
-                                quorums),
-                        runtime);
-        this.recovery =
-                new PartitionRecovery(
-                        options.nodeIndex(),
-                        partitioning.partitionCount(),
-                        manager,
-                        replicas,
-                        remote,
-                        transport::send);
-        this.healing =
-                new HealingService(
-                        store, new HealingPeers(), transport::send, recoveryBytesPerSecond());
+
+        // Failure detection
+        this.monitors =
+                new PeerMonitors(options, known, replicas, transport, clocks, this::nodes, runtime);
+        this.quorums = newQuorumTracker(context.table(), monitors);
+        this.availability = newAvailability(monitors, readIndex, quorums);
+
+        // Membership, and the services that depend on it
+        this.manager = newManager(context, device, zone);
+        this.recovery = newPartitionRecovery(manager, replicas);
+        this.healing = newHealingService();
         context.table().onLeaderChanged(this::onLeaderChanged);
-        this.deadlines =
-                new DeadlineService(
-                        store.buckets().stream().map(Bucket::deadlines).toList(),
-                        partitioning,
-                        store.reader(),
-                        device,
-                        deadlineOptions,
-                        this::peerClocks,
-                        this::firesDeadlinesOfAbsentStreams,
-                        store.readCacheBudget());
+        this.deadlines = newDeadlineService(device, deadlineOptions, monitors);
+
         this.threads = runtime.bucketThreads().apply(replicas.agents());
+        joinCluster();
+    }
+
+    /** Starts the timers and the transport, whose threads may use any component immediately. */
+    private void joinCluster() throws IOException {
         remote.listen(new RemoteListener());
         manager.resumeFounding();
         store.onNewFeature((feature, _) -> manager.adoptFeature(feature));
@@ -315,6 +190,50 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
             manager.close();
             throw e;
         }
+    }
+
+    // ---- Construction of the components
+
+    private ClockSkewEstimator newClockSkewEstimator(InstantSource clock) {
+        return new ClockSkewEstimator(
+                Terms.MAX_NODES,
+                clock,
+                runtime.nanoClock(),
+                runtime.randomLong());
+    }
+
+    private CloneService newCloneService(
+            Device device, Surroundings context, CloneOptions cloneOptions) throws IOException {
+        return new CloneService(
+                new CloneContext(
+                        store,
+                        device,
+                        new MembershipView(
+                                options.nodeIndex(), device, this::nodes, context.table(), known),
+                        transport::send,
+                        cloneOptions,
+                        recoveryBytesPerSecond(),
+                        () -> TimeUnit.NANOSECONDS.toMillis(runtime.nanoTime()),
+                        runtime::randomLong),
+                /* isMember= */ context.identity().clusterId() != null);
+    }
+
+    private VisibilityWaiter newVisibilityWaiter() {
+        return new VisibilityWaiter(
+                partitioning,
+                remote.reader(),
+                this::onReportedEnd,
+                options.patience(),
+                runtime.nanoClock());
+    }
+
+    private Replicas newReplicas(Surroundings context, int writerThreads, InstantSource clock) {
+        return new Replicas(
+                partitioning,
+                store.buckets(),
+                writerThreads,
+                replicaContext(context, writerThreads, clock),
+                runtime.nanoClock());
     }
 
     private ReplicaContext replicaContext(
@@ -335,29 +254,106 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                 Times.DEFAULT);
     }
 
-    private CloneService cloneService(
-            Device device, Surroundings context, CloneOptions cloneOptions) throws IOException {
-        return new CloneService(
-                new CloneContext(
-                        store,
-                        device,
-                        new MembershipView(
-                                options.nodeIndex(), device, this::nodes, context.table(), known),
-                        transport::send,
-                        cloneOptions,
-                        recoveryBytesPerSecond(),
-                        () -> TimeUnit.NANOSECONDS.toMillis(runtime.nanoTime()),
-                        runtime::randomLong),
-                /* isMember= */ context.identity().clusterId() != null);
+    private AppendRouter newRouter(Replicas replicas, VisibilityWaiter visibility) {
+        return new AppendRouter(
+                partitioning,
+                options.nodeIndex(),
+                known::leaderOf,
+                replicas::offer,
+                this::refusalOf,
+                transport::send,
+                visibility,
+                options.patience(),
+                runtime.nanoClock(),
+                runtime.clock(),
+                runtime.random());
     }
 
-    private long recoveryBytesPerSecond() {
-        return options.moveBytesPerSecond() == 0
-                ? CopyLimits.RECOVERY_BYTES_PER_SECOND
-                : options.moveBytesPerSecond();
+    private ReadIndexClient newReadIndexClient(Replicas replicas, VisibilityWaiter visibility) {
+        return new ReadIndexClient(
+                options.nodeIndex(),
+                known,
+                replicas,
+                transport::send,
+                visibility,
+                options.patience(),
+                runtime.nanoClock(),
+                runtime.randomLong());
     }
 
-    private OfflineReplicaPoller offlineReplicaPoller() {
+    private SnapshotCoordinator newSnapshotCoordinator(
+            Replicas replicas, ReadIndexClient readIndex) {
+        return new SnapshotCoordinator(
+                options.nodeIndex(),
+                partitioning.partitionCount(),
+                replicas::pause,
+                transport::send,
+                this::nodesThatAreUp,
+                readIndex::find);
+    }
+
+    private ClusterErasureReporter newErasureReporter(
+            ReadIndexClient readIndex, CloneService cloning) {
+        return new ClusterErasureReporter(
+                store,
+                remote,
+                readIndex::find,
+                this::stallOf,
+                () -> nodes().protocol(),
+                cloning::mayHoldFiles);
+    }
+
+    private QuorumTracker newQuorumTracker(PartitionTable table, PeerMonitors monitors) {
+        return new QuorumTracker(
+                partitioning.partitionCount(),
+                table,
+                known,
+                monitors.connectivity()::hearsLeader,
+                runtime.nanoTime());
+    }
+
+    private ClusterAvailability newAvailability(
+            PeerMonitors monitors, ReadIndexClient readIndex, QuorumTracker quorums) {
+        return new ClusterAvailability(
+                store,
+                known,
+                monitors.connectivity(),
+                monitors.links(),
+                readIndex,
+                () -> !stall().isEmpty(),
+                quorums,
+                this::nodes,
+                runtime.thread(),
+                runtime.nanoClock());
+    }
+
+    /** Call once all fields that {@link ClusterManager.Components} lists are assigned. */
+    private ClusterManager newManager(Surroundings context, Device device, String zone)
+            throws IOException {
+        return new ClusterManager(
+                options,
+                zone,
+                context.identity(),
+                store,
+                device,
+                new Hello.Layout(partitioning.partitionCount(), segmentSizeBytes),
+                new ClusterManager.Components(
+                        transport,
+                        context.table(),
+                        remote,
+                        replicas,
+                        router,
+                        visibility,
+                        readIndex,
+                        newOfflineReplicaPoller(),
+                        erasures,
+                        availability,
+                        monitors,
+                        quorums),
+                runtime);
+    }
+
+    private OfflineReplicaPoller newOfflineReplicaPoller() {
         return new OfflineReplicaPoller(
                 options.nodeIndex(),
                 partitioning.partitionCount(),
@@ -367,41 +363,41 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                 runtime);
     }
 
-    private void sendHeartbeat(int node) {
-        Heartbeat heartbeat =
-                new Heartbeat(
-                        lags.get(options.nodeIndex()),
-                        links.ownReach(),
-                        health.ownHealth(),
-                        clocks.timestampsFor(node));
-        var _ = transport.send(node, heartbeat.encode());
+    private PartitionRecovery newPartitionRecovery(ClusterManager manager, Replicas replicas) {
+        return new PartitionRecovery(
+                options.nodeIndex(),
+                partitioning.partitionCount(),
+                manager,
+                replicas,
+                remote,
+                transport::send);
     }
 
-    private void onHeartbeat(int node, Heartbeat heartbeat) {
-        clocks.onHeartbeat(node, heartbeat.timestamps());
-        lags.set(node, heartbeat.lag());
-        health.onHeartbeat(node, heartbeat.health());
-        links.onHeartbeat(node, heartbeat.reach());
+    private HealingService newHealingService() {
+        return new HealingService(
+                store, new HealingPeers(), transport::send, recoveryBytesPerSecond());
     }
 
-    /** See {@link DeadlineClock.Peers}. */
-    private @Nullable List<Long> peerClocks() {
-        MembershipSnapshot nodes = manager.nodes();
-        List<Long> offsets = new ArrayList<>();
-        boolean hasPeers = nodes.replicationFactor() > 1 && nodes.voters().size() > 1;
-        for (ClusterStatus.Member node : nodes.members()) {
-            if (node.index() != options.nodeIndex()) {
-                Long ahead =
-                        clocks.recentAheadMillis(
-                                node.index(), DeadlineClock.MAX_MEASUREMENT_AGE_MILLIS);
-                hasPeers |= heartbeats.isHeard(node.index());
-                if (ahead != null) {
-                    offsets.add(ahead);
-                }
-            }
-        }
-        return hasPeers && offsets.isEmpty() ? null : offsets;
+    private DeadlineService newDeadlineService(
+            Device device, DeadlineOptions deadlineOptions, PeerMonitors monitors) {
+        return new DeadlineService(
+                store.buckets().stream().map(Bucket::deadlines).toList(),
+                partitioning,
+                store.reader(),
+                device,
+                deadlineOptions,
+                monitors::peerClocks,
+                this::firesDeadlinesOfAbsentStreams,
+                store.readCacheBudget());
     }
+
+    private long recoveryBytesPerSecond() {
+        return options.moveBytesPerSecond() == 0
+                ? CopyLimits.RECOVERY_BYTES_PER_SECOND
+                : options.moveBytesPerSecond();
+    }
+
+    // ---- Callbacks of the components
 
     private boolean firesDeadlinesOfAbsentStreams() {
         return manager.agreedProtocol() >= ProtocolAgreement.FIRST_PROTOCOL;
@@ -409,10 +405,6 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
 
     private MembershipSnapshot nodes() {
         return manager.nodes();
-    }
-
-    private Set<Integer> voters() {
-        return manager.nodes().voters();
     }
 
     private List<Integer> nodesThatAreUp() {
@@ -503,7 +495,6 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     }
 
     private void onLeaderChanged(int partitionId) {
-
         router.onLeaderChanged(partitionId);
     }
 
@@ -569,9 +560,9 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         if (message.length == 0 || !manager.isAdmitted(node, incarnation)) {
             return;
         }
-        heartbeats.onMessage(node, runtime.nanoTime());
+        monitors.heartbeats().onMessage(node, runtime.nanoTime());
         switch (message[0]) {
-            case MessageKinds.HEARTBEAT -> onHeartbeat(node, Heartbeat.decode(message));
+            case MessageKinds.HEARTBEAT -> monitors.onHeartbeat(node, Heartbeat.decode(message));
             case ProtocolAgreement.MESSAGE_KIND -> manager.onProtocolAgreement(message);
             case MessageKinds.FIND_END, MessageKinds.END ->
                     readIndex.onMessage(node, ByteBuffer.wrap(message));
@@ -600,7 +591,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
 
     @Override
     public void onSuspected(int node) {
-        heartbeats.onGone(node);
+        monitors.heartbeats().onGone(node);
         replicas.onNodeGone(node); // a false suspicion is harmless: elections start with a pre-vote
     }
 
@@ -746,7 +737,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
 
     @Override
     public Connectivity connectivity() {
-        return connectivity;
+        return monitors.connectivity();
     }
 
     @Override

@@ -26,8 +26,6 @@ import io.sierra.cluster.routing.AppendRouter;
 import io.sierra.cluster.transport.PeerTransport;
 import io.sierra.cluster.transport.SendRound;
 import io.sierra.cluster.writers.ClusterErasureReporter;
-import io.sierra.cluster.writers.internal.health.ClockSkewEstimator;
-import io.sierra.cluster.writers.internal.health.HeartbeatMonitor;
 import io.sierra.cluster.writers.internal.health.NodeHealthMonitor;
 import io.sierra.cluster.writers.internal.health.PartitionScanner;
 import io.sierra.cluster.writers.internal.health.ReplicationLagTracker;
@@ -106,6 +104,7 @@ public final class ClusterManager {
     private final RemotePartitions remote;
     private final KnownPartitions known;
     private final Replicas replicas;
+    private final PeerMonitors monitors;
     private final Components components;
     private final TopologyAgreement topology;
     private final Membership membership;
@@ -164,10 +163,7 @@ public final class ClusterManager {
             OfflineReplicaPoller offlineReplicas,
             ClusterErasureReporter erasures,
             ClusterAvailability availability,
-            HeartbeatMonitor heartbeats,
-            NodeHealthMonitor health,
-            ReplicationLagTracker lags,
-            ClockSkewEstimator clocks,
+            PeerMonitors monitors,
             QuorumTracker quorums) {}
 
     /** Restores the persisted membership state. The thread starts with the first task. */
@@ -194,98 +190,144 @@ public final class ClusterManager {
         this.remote = components.remote;
         this.known = remote.known();
         this.replicas = components.replicas;
+        this.monitors = components.monitors;
         this.components = components;
         this.isEmpty = store.buckets().stream().allMatch(Bucket::isEmpty);
+
+        // What the nodes have agreed on
         Resize resize = Resize.read(device, identity);
-        Wanted wanted = wantedAfter(resize);
-        this.membership =
-                new Membership(
-                        identity,
-                        layout,
-                        ClusterSize.read(device, identity, wanted),
-                        resize,
-                        wanted,
-                        isEmpty);
+        this.membership = restoreMembership(identity, layout, resize);
         this.targets =
                 new TargetUpdater(partitioning.partitionCount(), membership, table, replicas);
         this.protocols = new ProtocolAgreement(device);
-        // Use half the append timeout, so that the error can name the unresponsive node.
-        this.features =
-                new FeatureAgreement(
-                        membership,
-                        store,
-                        device,
-                        new FeaturePeers(),
-                        options.patience().dividedBy(2),
-                        runtime.nanoClock());
+        this.features = newFeatureAgreement(membership);
         this.topology = new TopologyAgreement(membership, device, zone);
-        this.partitions =
-                new PartitionScanner(
-                        options.nodeIndex(),
-                        partitioning.partitionCount(),
-                        table,
-                        known,
-                        components.lags,
-                        startedAtNanos);
-        this.handshakes =
-                new Handshakes(
-                        options,
-                        layout,
-                        isEmpty,
-                        device,
-                        membership,
-                        topology,
-                        replicas,
-                        remote.releases(),
-                        transport,
-                        runtime.clock().millis());
-        this.processes =
-                new PeerProcesses(
-                        membership,
-                        components.quorums::votesOf,
-                        components.heartbeats,
-                        runtime.nanoClock());
-        this.admission =
-                new Admission(
-                        membership,
-                        processes,
-                        components.quorums,
-                        replicas,
-                        /* isRecovered= */ ClusterSize.isStored(device),
-                        this::onAdmissionChanged);
-        this.reporter =
-                new MembershipReporter(
-                        options.nodeIndex(),
-                        membership,
-                        topology,
-                        handshakes,
-                        admission,
-                        components.clocks,
-                        components.lags);
-        this.admin =
-                new ClusterAdmin(
-                        options,
-                        partitioning.partitionCount(),
-                        thread,
-                        membership,
-                        topology,
-                        protocols,
-                        known,
-                        this::nodes,
-                        this::reconcile);
-        membership.onLostDisks(LostDisks.read(device));
-        if (identity.clusterId() != null || !isEmpty) {
-            features.onStore();
-        }
-        if (wanted.nodeCount() != options.nodeCount()) {
-            logResize(resize);
-        }
+
+        // Tracking of partitions and peers
+        this.partitions = newPartitionScanner();
+        this.handshakes = newHandshakes(layout, membership, topology);
+        this.processes = newPeerProcesses(membership);
+        this.admission = newAdmission(membership, processes);
+
+        // Status and administration
+        this.reporter = newReporter(membership, topology, handshakes, admission);
+        this.admin = newAdmin(membership, topology, protocols);
+
+        // The initial state
+        applyStoredState(identity, resize);
         handshakes.announce();
         updateAdmission();
         this.nodes = snapshotNodes();
         known.removed().load(device, identity.clusterId());
         known.assignBy(this::isAssigned);
         this.cleaner = new ReplicaCleaner(store, device, known, replicas, cleanupDelay);
+    }
+
+    private Membership restoreMembership(Identity identity, Hello.Layout layout, Resize resize)
+            throws IOException {
+        Wanted wanted = wantedAfter(resize);
+        return new Membership(
+                identity,
+                layout,
+                ClusterSize.read(device, identity, wanted),
+                resize,
+                wanted,
+                isEmpty);
+    }
+
+    private FeatureAgreement newFeatureAgreement(Membership membership) throws IOException {
+        // Use half the append timeout, so that the error can name the unresponsive node.
+        return new FeatureAgreement(
+                membership,
+                store,
+                device,
+                new FeaturePeers(),
+                options.patience().dividedBy(2),
+                runtime.nanoClock());
+    }
+
+    private PartitionScanner newPartitionScanner() {
+        return new PartitionScanner(
+                options.nodeIndex(),
+                partitioning.partitionCount(),
+                table,
+                known,
+                monitors.lags(),
+                startedAtNanos);
+    }
+
+    private Handshakes newHandshakes(
+            Hello.Layout layout, Membership membership, TopologyAgreement topology)
+            throws IOException {
+        return new Handshakes(
+                options,
+                layout,
+                isEmpty,
+                device,
+                membership,
+                topology,
+                replicas,
+                remote.releases(),
+                transport,
+                runtime.clock().millis());
+    }
+
+    private PeerProcesses newPeerProcesses(Membership membership) {
+        return new PeerProcesses(
+                membership,
+                components.quorums::votesOf,
+                monitors.heartbeats(),
+                runtime.nanoClock());
+    }
+
+    private Admission newAdmission(Membership membership, PeerProcesses processes)
+            throws IOException {
+        return new Admission(
+                membership,
+                processes,
+                components.quorums,
+                replicas,
+                /* isRecovered= */ ClusterSize.isStored(device),
+                this::onAdmissionChanged);
+    }
+
+    private MembershipReporter newReporter(
+            Membership membership,
+            TopologyAgreement topology,
+            Handshakes handshakes,
+            Admission admission) {
+        return new MembershipReporter(
+                options.nodeIndex(),
+                membership,
+                topology,
+                handshakes,
+                admission,
+                monitors.clocks(),
+                monitors.lags());
+    }
+
+    private ClusterAdmin newAdmin(
+            Membership membership, TopologyAgreement topology, ProtocolAgreement protocols) {
+        return new ClusterAdmin(
+                options,
+                partitioning.partitionCount(),
+                thread,
+                membership,
+                topology,
+                protocols,
+                known,
+                this::nodes,
+                this::reconcile);
+    }
+
+    private void applyStoredState(Identity identity, Resize resize) throws IOException {
+        membership.onLostDisks(LostDisks.read(device));
+        if (identity.clusterId() != null || !isEmpty) {
+            features.onStore();
+        }
+        if (wantedAfter(resize).nodeCount() != options.nodeCount()) {
+            logResize(resize);
+        }
     }
 
     private boolean isAssigned(int partitionId) {
@@ -479,7 +521,7 @@ public final class ClusterManager {
                 components.erasures.followLeftCopies();
             }
             if (ticks % TICKS_PER_HELLO == 0) {
-                if (!components.health.allowsDormancy()) {
+                if (!monitors.health().allowsDormancy()) {
                     targets.invalidate();
                 }
                 handshakes.announce();
@@ -493,7 +535,7 @@ public final class ClusterManager {
     private void sendPeriodicMessages(long now) {
         var _ = SendRound.begin();
         try {
-            components.heartbeats.onTick(now, membership.known(), isQuiescent);
+            monitors.heartbeats().onTick(now, membership.known(), isQuiescent);
             // By the clock, because metadata expires even if the ticks are late.
             if (now - metadataDueNanos >= 0
                     || (ticks % TICKS_PER_RECONCILE == 0 && ticks < metadataUntil)) {
@@ -510,7 +552,7 @@ public final class ClusterManager {
 
     /** Runs the periodic checks, which visit the partitions only if something may have changed. */
     private void checkCluster(long now) {
-        components.health.onTick(
+        monitors.health().onTick(
                 now,
                 partitions.voters(),
                 components.availability.hearsAllLeaders()
@@ -590,8 +632,8 @@ public final class ClusterManager {
         membership.onGone(node, incarnation);
         admission.admit(node);
         targets.invalidate();
-        components.lags.set(node, ReplicationLagTracker.UNKNOWN);
-        components.heartbeats.onGone(node);
+        monitors.lags().set(node, ReplicationLagTracker.UNKNOWN);
+        monitors.heartbeats().onGone(node);
         replicas.onNodeGone(node);
         components.router.onGone(node);
     }
@@ -621,7 +663,7 @@ public final class ClusterManager {
     private final class FeaturePeers implements FeatureAgreement.Peers {
         @Override
         public boolean isHeardSince(int node, long nanos) {
-            return components.heartbeats.isHeardSince(node, nanos);
+            return monitors.heartbeats().isHeardSince(node, nanos);
         }
 
         @Override
