@@ -64,32 +64,27 @@ final class AppendStager {
     private @Nullable Consumer<EncodedEntry> appended;
 
     AppendStager(
-            int bucketId,
-            Partitioning partitioning,
-            BucketFiles files,
+            BucketContext context,
             PartitionLogTable logs,
             BucketReader reader,
             BucketWriter writer,
             Set<PartitionLog> staged,
             PendingTombstones pendingTombstones,
-            long cacheBytes,
-            RandomGenerator random,
-            Quorum quorum,
             BackPressureCounts backPressure) {
-        this.bucketId = bucketId;
-        this.partitioning = partitioning;
+        this.bucketId = context.bucketId();
+        this.partitioning = context.partitioning();
         this.logs = logs;
         this.writer = writer;
         this.staged = staged;
         this.pendingTombstones = pendingTombstones;
-        this.random = random;
-        this.quorum = quorum;
+        this.random = context.random();
+        this.quorum = context.quorum();
         this.backPressure = backPressure;
-        this.features = files.features();
-        this.salts = new Salts(files.secrets());
-        this.clock = EventClock.of(files.clock());
+        this.features = context.files().features();
+        this.salts = new Salts(context.files().secrets());
+        this.clock = EventClock.of(context.files().clock());
         this.prefetch = new AppendPrefetcher(reader);
-        this.heads = new StreamHeadCache(reader, prefetch, logs::committedEnd, cacheBytes);
+        this.heads = new StreamHeadCache(reader, prefetch, logs::committedEnd, context.cacheBytes());
         this.deduplicator = new AppendDeduplicator(reader, prefetch);
         this.validator =
                 new AppendValidator(

@@ -179,17 +179,18 @@ public final class BucketRecovery {
             logs.values().forEach(log -> confirm(log, openIndex));
             logs.values().forEach(log -> log.watermark().handOver());
             return new RecoveredBucket(
-                    bucketId,
-                    partitioning,
-                    files,
+                    new BucketContext(
+                            bucketId,
+                            partitioning,
+                            files,
+                            damageListener,
+                            cacheBytes,
+                            random,
+                            quorum,
+                            tombstones,
+                            bulkWrites),
                     new RecoveredBucket.Parts(
                             logs, notes, indexes, openIndex, writer, spare, markedDurableEnd),
-                    damageListener,
-                    cacheBytes,
-                    random,
-                    quorum,
-                    tombstones,
-                    bulkWrites,
                     findings);
         } catch (IOException | RuntimeException e) {
             indexes.close();

@@ -1,14 +1,11 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.deadline.internal.DeadlineScheduler;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.IndexRecovery;
 import io.sierra.storage.index.OpenIndex;
 import io.sierra.storage.internal.BackPressureCounts;
-import io.sierra.storage.internal.BulkWriteGate;
-import io.sierra.storage.internal.TombstoneBudget;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -19,7 +16,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
-import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,16 +26,8 @@ import org.slf4j.LoggerFactory;
 final class RecoveredBucket implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RecoveredBucket.class);
 
-    private final int bucketId;
-    private final Partitioning partitioning;
-    private final BucketFiles files;
+    private final BucketContext context;
     private final Parts parts;
-    private final DamageListener damageListener;
-    private final long cacheBytes;
-    private final RandomGenerator random;
-    private final Quorum quorum;
-    private final TombstoneBudget tombstones;
-    private final BulkWriteGate bulkWrites;
     private final List<String> findings;
     private final Set<Integer> reported = new HashSet<>();
 
@@ -58,57 +46,38 @@ final class RecoveredBucket implements AutoCloseable {
             SpareSegment spare,
             long markedDurableEnd) {}
 
-    RecoveredBucket(
-            int bucketId,
-            Partitioning partitioning,
-            BucketFiles files,
-            Parts parts,
-            DamageListener damageListener,
-            long cacheBytes,
-            RandomGenerator random,
-            Quorum quorum,
-            TombstoneBudget tombstones,
-            BulkWriteGate bulkWrites,
-            List<String> findings) {
-        this.bucketId = bucketId;
-        this.partitioning = partitioning;
-        this.files = files;
+    RecoveredBucket(BucketContext context, Parts parts, List<String> findings) {
+        this.context = context;
         this.parts = parts;
-        this.damageListener = damageListener;
-        this.cacheBytes = cacheBytes;
-        this.random = random;
-        this.quorum = quorum;
-        this.tombstones = tombstones;
-        this.bulkWrites = bulkWrites;
         this.findings = new ArrayList<>(findings);
         reportOfflinePartitions();
     }
 
     int bucketId() {
-        return bucketId;
+        return context.bucketId();
     }
 
     BucketFiles files() {
-        return files;
+        return context.files();
     }
 
     /** Recovers the bucket from its current files, with the commit indexes of its closed store. */
     RecoveredBucket recoverAgain(IndexOptions options) throws IOException {
         Map<Integer, Long> committed = new HashMap<>();
         logs().forEach((id, log) -> committed.put(id, log.confirmedLogIndex()));
-        files.mappings().invalidateAll(SegmentId.bucketDirectory(bucketId));
-        tombstones.set(bucketId, 0);
+        context.files().mappings().invalidateAll(SegmentId.bucketDirectory(context.bucketId()));
+        context.tombstones().set(context.bucketId(), 0);
         Quorum known = (id, last) -> Math.min(last, committed.getOrDefault(id, 0L));
         RecoveredBucket again =
                 new BucketRecovery(
-                                bucketId,
-                                partitioning,
-                                files,
-                                cacheBytes,
-                                random,
+                                context.bucketId(),
+                                context.partitioning(),
+                                context.files(),
+                                context.cacheBytes(),
+                                context.random(),
                                 known,
-                                damageListener)
-                        .recover(options, tombstones, bulkWrites);
+                                context.damageListener())
+                        .recover(options, context.tombstones(), context.bulkWrites());
         committed.clear(); // from now on, only replication commits entries
         return again;
     }
@@ -152,8 +121,8 @@ final class RecoveredBucket implements AutoCloseable {
         reportOfflinePartitions();
         BucketWriter writer =
                 new BucketWriter(
-                        bucketId,
-                        files,
+                        context.bucketId(),
+                        context.files(),
                         parts.logs().values(),
                         index,
                         parts.openIndex(),
@@ -161,20 +130,7 @@ final class RecoveredBucket implements AutoCloseable {
                         parts.spare(),
                         parts.markedDurableEnd());
         return new BucketStore(
-                bucketId,
-                partitioning,
-                files,
-                index,
-                writer,
-                damageListener,
-                parts.logs().values(),
-                cacheBytes,
-                random,
-                quorum,
-                backPressure,
-                tombstones,
-                bulkWrites,
-                deadlines);
+                context, index, writer, parts.logs().values(), backPressure, deadlines);
     }
 
     /** Cancels {@link #open}. Any thread. */

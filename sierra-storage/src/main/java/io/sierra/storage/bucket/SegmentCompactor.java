@@ -19,7 +19,6 @@ import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.internal.BulkWriteGate;
 import io.sierra.storage.internal.BulkWriteRule.Decision;
 import io.sierra.storage.internal.SnapshotStreamNaming;
-import io.sierra.storage.internal.TombstoneBudget;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.FrameCursor;
@@ -135,28 +134,25 @@ final class SegmentCompactor implements AutoCloseable {
      * @param damage returns why a partition is offline, or null
      */
     SegmentCompactor(
-            int bucketId,
-            BucketFiles files,
+            BucketContext context,
             BucketIndex index,
             BucketArchive archive,
             SegmentCompressor compressor,
             Supplier<Catalogue> catalogue,
             Erasures hidden,
             Erasures confirmed,
-            TombstoneBudget budget,
-            BulkWriteGate bulkWrites,
             IntFunction<@Nullable String> damage,
             LongConsumer onCorruptFrame) {
         this.onCorruptFrame = onCorruptFrame;
-        this.bucketId = bucketId;
-        this.files = files;
+        this.bucketId = context.bucketId();
+        this.files = context.files();
         this.index = index;
         this.archive = archive;
-        this.bulkWrites = bulkWrites;
+        this.bulkWrites = context.bulkWrites();
         this.catalogue = catalogue;
         this.waiting =
                 new PendingTombstones(
-                        hidden, confirmed, files.eraseDelayMillis(), budget, bucketId);
+                        hidden, confirmed, files.eraseDelayMillis(), context.tombstones(), bucketId);
         this.lookups = new TombstoneLookup(index, damage);
         this.task =
                 new BackgroundTask(
