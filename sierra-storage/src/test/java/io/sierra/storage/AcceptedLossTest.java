@@ -283,15 +283,15 @@ final class AcceptedLossTest {
             harms.add(Arguments.of(corruption, false, false));
             harms.add(Arguments.of(corruption, false, true));
         }
-        // The reduced run has one variant of each kind of corruption, in rotation.
+        // The sample has one variant of each kind of corruption, in rotation.
         return IntStream.range(0, harms.size())
-                .filter(i -> TestScale.isFull() || i % 3 == i / 3 % 3)
+                .filter(i -> TestScale.isExhaustive() || i % 3 == i / 3 % 3)
                 .mapToObj(harms::get);
     }
 
     @ParameterizedTest(name = "{0}, indexed: {1}, noticed: {2}")
     @MethodSource("harms")
-    @ScaledTest
+    @SystemTest
     void acceptLoss_servesAllSurvivingEvents(
             CorruptionKind corruption, boolean indexed, boolean noticed) throws IOException {
         corrupt(corruption);
@@ -568,6 +568,7 @@ final class AcceptedLossTest {
                 MetaFile.read(disk.disk()),
                 plan(disk.disk()),
                 NOON,
+                /* fullStride= */ 7,
                 (killed, _) -> aftermath.of(killed.crash(random)));
     }
 

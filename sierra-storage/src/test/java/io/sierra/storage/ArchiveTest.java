@@ -35,7 +35,7 @@ import io.sierra.storage.repair.RepairPlanner;
 import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -463,7 +463,7 @@ final class ArchiveTest {
     /** Kills the process, or cuts the power of both disks, before each I/O operation in turn. */
     @ParameterizedTest(name = "erasing: {0}")
     @ValueSource(booleans = {false, true})
-    @ScaledTest
+    @SampledTest
     void crashAtAnyStep_losesNoEventsAndLeavesNoOrphanFiles(boolean isErasing) throws IOException {
         if (isErasing) {
             move();

@@ -10,7 +10,7 @@ import io.sierra.storage.backup.Restore;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.time.Duration;
@@ -47,7 +47,7 @@ final class BackupDuringColdCompactionTest {
 
     @ParameterizedTest
     @EnumSource(names = {"OPEN", "SIZE", "READ"})
-    @ScaledTest
+    @SampledTest
     void backup_staysIntactIfCompactionDeletesAnArchivedFile(Operation access) throws IOException {
         long accesses;
         try (ArchiveFixture cold = archivedStore()) {

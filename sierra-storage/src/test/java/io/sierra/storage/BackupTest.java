@@ -22,7 +22,7 @@ import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
@@ -149,7 +149,7 @@ final class BackupTest {
      * appends are interleaved with the backup's first reads.
      */
     @Test
-    @ScaledTest
+    @SampledTest
     void backup_preservesCausalOrderAcrossBuckets() throws IOException {
         try (TestStore busy = new TestStore(StoreOptions.defaults().withPartitioning(2, 2))) {
             AtomicInteger appended = new AtomicInteger();
@@ -311,7 +311,7 @@ final class BackupTest {
         List<List<String>> now = allPayloads(disk.store());
         MemoryDevice withFirst = target.crashLosingAllUnsynced();
         boolean interrupted = true;
-        for (int operations = 0; interrupted; operations++) {
+        for (int operations = 0; interrupted; operations += TestScale.sampled(5, 1)) {
             MemoryDevice attempt = withFirst.crashKeepingAllUnsynced();
             FaultyDevice faulty = new FaultyDevice(attempt);
             faulty.faults().crashAfter(operations);
@@ -598,6 +598,7 @@ final class BackupTest {
 
     /** A power loss may undo any of the prune's deletions. */
     @Test
+    @SampledTest
     void pruneInterruptedAtAnyStep_leavesNoIncompleteBackup() throws IOException {
         backUp();
         fillUpTo(4);
@@ -606,7 +607,7 @@ final class BackupTest {
         RandomGenerator random = new Random(1);
         boolean interrupted = true;
         for (int operations = 0; interrupted; operations++) {
-            for (int loss = 0; loss < 20; loss++) {
+            for (int loss = 0; loss < TestScale.choose(5, 20); loss++) {
                 MemoryDevice attempt = withBoth.copy();
                 interrupted = !prune(attempt, operations);
                 try (BackupTarget left = BackupTarget.open(attempt.crash(random))) {

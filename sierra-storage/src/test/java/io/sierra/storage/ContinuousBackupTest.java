@@ -28,7 +28,7 @@ import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -244,7 +244,7 @@ final class ContinuousBackupTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    @ScaledTest
+    @SampledTest
     void restoresEqualTheModel_despiteOutagesAndCrashes(long seed) throws IOException {
         Random random = new Random(seed);
         foldBytes = OptionalLong.of(5_000);

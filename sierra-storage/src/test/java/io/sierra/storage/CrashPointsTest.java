@@ -15,6 +15,7 @@ import io.sierra.storage.read.EventView;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -236,8 +237,9 @@ final class CrashPointsTest {
         assertThat(points).hasSizeGreaterThan(30);
         int ends = 0;
 
-        // Samples about forty crash points, as each takes three startups and a compaction.
-        for (int i = 0; i < points.length; i += Math.ceilDiv(points.length, 40)) {
+        // Samples the crash points, as each takes three startups and a compaction.
+        int stride = Math.ceilDiv(points.length, TestScale.sampled(12, 40));
+        for (int i = 0; i < points.length; i += stride) {
             int operations = points[i];
             CrashKind end = CrashKind.values()[ends++ % CrashKind.values().length];
             MemoryDevice disk = prepared.copy();
@@ -320,8 +322,9 @@ final class CrashPointsTest {
         FaultyDevice whole = new FaultyDevice(prepared.copy());
         play(scenario, whole, spareAfterBytes, new ArrayList<>(ackedBefore));
         int[] points = whole.faults().crashPoints();
-        for (int operations : points) {
-            for (CrashKind end : CrashKind.values()) {
+        for (int i = 0; i < points.length; i++) {
+            int operations = points[i];
+            for (CrashKind end : crashKindsAt(i)) {
                 MemoryDevice disk = prepared.copy();
                 FaultyDevice device = new FaultyDevice(disk);
                 device.faults().crashAfter(operations);
@@ -331,6 +334,12 @@ final class CrashPointsTest {
             }
         }
         return points.length;
+    }
+
+    /** Returns all kinds, except that the slow scenarios of the system tier use them in turn. */
+    private static List<CrashKind> crashKindsAt(int point) {
+        List<CrashKind> all = List.of(CrashKind.values());
+        return TestScale.choose(all, List.of(all.get(point % all.size())), all);
     }
 
     private static void play(

@@ -33,6 +33,7 @@ import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
@@ -269,7 +270,7 @@ final class EventErasureTest {
             store.erase(PERSON, 0, Long.MAX_VALUE);
         }
         boolean isFinished = false;
-        for (int operations = 0; !isFinished; operations++) {
+        for (int operations = 0; !isFinished; operations += TestScale.sampled(11, 1)) {
             MemoryDevice copy = disk.copy();
             FaultyDevice device = new FaultyDevice(copy);
             device.faults().crashAfter(operations);

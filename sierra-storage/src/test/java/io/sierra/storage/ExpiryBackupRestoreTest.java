@@ -30,6 +30,8 @@ import io.sierra.storage.repair.RepairPlanner;
 import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SampledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
@@ -417,9 +419,10 @@ final class ExpiryBackupRestoreTest {
     /** Compacts once while a sealed segment is copied, and once more at any later file access. */
     @Test
     @IntegrationTest
+    @SampledTest
     void fileBackup_isConsistent_wheneverCompactionInterruptsIt() throws IOException {
         boolean isReached = true;
-        for (int reads = 0; isReached; reads += 3) {
+        for (int reads = 0; isReached; reads += TestScale.choose(9, 3)) {
             isReached = new ExpiryBackupRestoreTest().backUpWithCompactionAfter(reads);
         }
     }

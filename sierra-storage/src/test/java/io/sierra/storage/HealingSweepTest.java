@@ -7,7 +7,7 @@ import io.sierra.storage.internal.HealingStatus.Remedy;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.util.List;
@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Corrupts every sector of small stores in turn, and a sample of single bytes. */
 @IntegrationTest
-@ScaledTest
+@SampledTest
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class HealingSweepTest {
     private static final int SECTOR_BYTES = 512;
@@ -122,7 +122,7 @@ final class HealingSweepTest {
     private void check(String place, int segment, boolean isOpen, Corruption corruption)
             throws IOException {
         for (boolean isRunning : List.of(true, false)) {
-            if (random.nextInt(TestScale.choose(12, 4, 1)) > 0) {
+            if (random.nextInt(TestScale.choose(12, 1)) > 0) {
                 continue;
             }
             try (HealingNode node = cluster.follower.copy()) {

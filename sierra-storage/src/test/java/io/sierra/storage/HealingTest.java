@@ -19,7 +19,7 @@ import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -618,7 +618,7 @@ final class HealingTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"sealed", "cold", "open"})
-    @ScaledTest
+    @SampledTest
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void powerLossAtEveryFileOperation_onlyDelaysHealing(String kind) throws IOException {
         cluster.fill(45, random);

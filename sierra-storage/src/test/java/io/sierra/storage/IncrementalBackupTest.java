@@ -19,7 +19,7 @@ import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.repair.MetaPatcher;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -278,7 +278,7 @@ final class IncrementalBackupTest {
     }
 
     @Test
-    @ScaledTest
+    @SampledTest
     void compressionBeforeAnyOpen_leavesARestorableBackupInABucket(@TempDir Path staging)
             throws IOException {
         try (CompressionFixture store = new CompressionFixture(disk)) {

@@ -21,6 +21,7 @@ import io.sierra.storage.repair.RepairPlanner;
 import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.stats.StatsReader;
 import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -385,7 +386,7 @@ final class MultiPartSegmentIndexTest {
         kill();
         MemoryDevice before = disk;
         boolean isDone = false;
-        for (int operations = 0; !isDone; operations += 3) {
+        for (int operations = 0; !isDone; operations += TestScale.sampled(21, 3)) {
             disk = before.copy();
             start();
             device.faults().crashAfter(operations);

@@ -32,7 +32,7 @@ import io.sierra.storage.read.ReadAhead;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.time.Duration;
@@ -445,7 +445,7 @@ final class PartitionRemovalTest {
 
     @Test
     @IntegrationTest
-    @ScaledTest
+    @SampledTest
     void powerLossAtAnyPoint_leavesThePartitionCompleteOrAbsent() throws IOException {
         store.close();
         MemoryDevice original = disk.copy();
@@ -482,9 +482,10 @@ final class PartitionRemovalTest {
 
     @ParameterizedTest
     @EnumSource(names = {"OPEN", "CREATE", "LIST", "SYNC_DIRECTORY"})
+    @SampledTest
     void lackOfDescriptorsAtAnyStepOfTheSwap_doesNotFailTheBucket(Operation operation)
             throws IOException {
-        for (int skipped = 0; ; skipped++) {
+        for (int skipped = 0; ; skipped += TestScale.choose(3, 1)) {
             PartitionRemoval removal = start();
             AtomicBoolean isArmed = new AtomicBoolean(true);
             device.faults().runBefore(operation, skipped, () -> {});

@@ -16,7 +16,7 @@ import io.sierra.storage.backup.internal.delta.ContinuousBackup;
 import io.sierra.storage.backup.internal.targets.TargetLocation;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -117,7 +117,7 @@ final class PointInTimeRestoreFaultTest {
     }
 
     @Test
-    @ScaledTest
+    @SampledTest
     void outageFromAnyRequestOn_isNotTakenForCorruption() throws IOException {
         AtomicInteger left = new AtomicInteger(-1);
         bucket.interceptor =
@@ -135,7 +135,7 @@ final class PointInTimeRestoreFaultTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @ScaledTest
+    @SampledTest
     void lossOfAnyObjectButTheNewestDelta_changesNothingSilently(boolean isTruncated)
             throws IOException {
         List<String> keys = new ArrayList<>(bucket.keys(""));

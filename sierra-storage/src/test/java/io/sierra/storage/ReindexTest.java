@@ -7,6 +7,7 @@ import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
@@ -72,7 +73,7 @@ final class ReindexTest {
         MemoryDevice whole = disk.disk().crashKeepingAllUnsynced();
         boolean interrupted = true;
         int interruptions = 0;
-        for (int operations = 0; interrupted; operations += 3) {
+        for (int operations = 0; interrupted; operations += TestScale.sampled(21, 3)) {
             MemoryDevice attempt = whole.crashKeepingAllUnsynced();
             FaultyDevice faulty = new FaultyDevice(attempt);
             faulty.faults().crashAfter(operations);

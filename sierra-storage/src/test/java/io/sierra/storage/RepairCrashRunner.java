@@ -23,17 +23,26 @@ final class RepairCrashRunner {
 
     /**
      * Kills a repair at each point that changes the disk, and lets one repair complete. Callers
-     * must be {@code @ScaledTest}. {@code meta} is passed because the store's own file may be
+     * must be scaled or system tests. {@code meta} is passed because the store's own file may be
      * corrupt.
+     *
+     * @param fullStride the system tier runs one in this many points
      */
     static void carryOut(
-            MemoryDevice damaged, MetaFile meta, RepairPlan plan, Instant at, CrashCheck aftermath)
+            MemoryDevice damaged,
+            MetaFile meta,
+            RepairPlan plan,
+            Instant at,
+            int fullStride,
+            CrashCheck aftermath)
             throws IOException {
         FaultyDevice whole = new FaultyDevice(damaged.copy());
         RepairRun.carryOut(StoreFiles.of(whole, meta), plan, at, _ -> {});
         int end = Math.toIntExact(whole.faults().count());
         int[] points = whole.faults().crashPoints();
-        for (int operations : TestScale.sample(points, Math.clamp(points.length / 6, 1, 13))) {
+        int stride = TestScale.choose(Math.clamp(points.length / 6, 1, 13), fullStride, 1);
+        for (int i = (points.length - 1) % stride; i < points.length; i += stride) {
+            int operations = points[i];
             MemoryDevice attempt = damaged.copy();
             FaultyDevice faulty = new FaultyDevice(attempt);
             faulty.faults().crashAfter(operations);

@@ -73,6 +73,7 @@ final class RepairSavedFilesTest {
                 meta,
                 plan,
                 NOON,
+                /* fullStride= */ 1,
                 (killed, operations) -> {
                     check.of(killed.crashLosingAllUnsynced(), operations);
                     for (int i = 0; i < LUCKY_DISKS; i++) {

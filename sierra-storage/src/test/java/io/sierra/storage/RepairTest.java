@@ -265,6 +265,7 @@ final class RepairTest {
                 MetaFile.read(disk.disk()),
                 plan(disk.disk()),
                 NOON,
+                /* fullStride= */ 7,
                 (killed, _) -> {
                     MemoryDevice found = killed.crash(random);
                     if (random.nextBoolean() && corruption != CorruptionKind.MISSING) {

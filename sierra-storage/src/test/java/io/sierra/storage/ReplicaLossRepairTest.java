@@ -14,7 +14,7 @@ import io.sierra.storage.repair.RepairReport;
 import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.SegmentId;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.time.Instant;
@@ -78,10 +78,10 @@ final class ReplicaLossRepairTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a.xybcd.e.", "a.x|bc.de.", "a.bc|de.^", "a.bxbcde.|"})
-    @ScaledTest
+    @SystemTest
     void anyCorruption_revivesNoReplacedEntry(String history) throws IOException {
         MemoryDevice intact = replicaAfter(history);
-        int stride = TestScale.choose(11, 4, 1);
+        int stride = TestScale.sampled(11, 1);
         for (int n :
                 IntStream.range(1, 243).filter(i -> (i - 1) % stride == 0 || i == 242).toArray()) {
             String mask =

@@ -16,7 +16,7 @@ import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** After any failure, a directory is either complete, or a rerun of the restore completes it. */
 @IntegrationTest
-@ScaledTest
+@SampledTest
 final class RestoreInterruptionTest {
     private static final RestoreSettings SETTINGS =
             withColdStorage(SegmentCodec.ZSTD, /* isDrill= */ false);

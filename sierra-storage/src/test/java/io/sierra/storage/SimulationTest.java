@@ -81,7 +81,7 @@ final class SimulationTest {
     @Test
     @ScaledTest
     void sameSeed_producesTheSameTrace() throws Exception {
-        for (long seed : RandomTestSeeds.from(0, 3, 20).toArray()) {
+        for (long seed : RandomTestSeeds.from(0, 1, 8, 20).toArray()) {
             assertThat(trace(seed)).isEqualTo(trace(seed));
         }
     }

@@ -7,7 +7,7 @@ import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -126,7 +126,7 @@ final class SpareSegmentTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @ScaledTest
+    @SampledTest
     void crashWhileSwitchingToTheSpareFile_losesNoEvents(boolean powerIsLost) throws IOException {
         boolean finished = false;
         for (int operations = 0; !finished; operations += TestScale.choose(11, 1)) {

@@ -26,7 +26,7 @@ import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.LogEntry;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -354,7 +354,7 @@ final class StoreVerificationTest {
     }
 
     @Test
-    @ScaledTest
+    @SampledTest
     void flippedByteOfASegment_isReportedOnce() throws IOException {
         long end = disk.frames(4).getLast().end();
         for (long offset = 0; offset < end; offset += 197 * TestScale.choose(13, 1)) {

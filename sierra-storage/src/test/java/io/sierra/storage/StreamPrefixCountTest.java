@@ -12,7 +12,7 @@ import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.StreamRange;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -130,7 +130,7 @@ final class StreamPrefixCountTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    @ScaledTest
+    @SampledTest
     void eachEventIsCountedOnce_acrossMergesCrashesAndCorruption(long seed) throws IOException {
         Random random = new Random(seed);
         for (int round = 0; round < TestScale.choose(52, 130); round++) {

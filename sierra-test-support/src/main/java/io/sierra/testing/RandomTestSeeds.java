@@ -21,4 +21,10 @@ public final class RandomTestSeeds {
     public static LongStream from(long first, int reducedCount, int fullCount) {
         return from(first, TestScale.choose(reducedCount, fullCount));
     }
+
+    /** Returns the seeds of a {@link ScaledTest} that runs further seeds in {@code bin/soak}. */
+    public static LongStream from(
+            long first, int reducedCount, int fullCount, int exhaustiveCount) {
+        return from(first, TestScale.choose(reducedCount, fullCount, exhaustiveCount));
+    }
 }

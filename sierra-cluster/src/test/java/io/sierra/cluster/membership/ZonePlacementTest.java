@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.cluster.membership.internal.Topology;
 import io.sierra.cluster.membership.internal.Topology.Step;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -92,7 +92,7 @@ final class ZonePlacementTest {
     }
 
     @Test
-    @ScaledTest
+    @SampledTest
     void anySequenceOfChanges_respectsTheZoneLimit() {
         RandomTestSeeds.from(0, 100, 1_000)
                 .forEach(seed -> {

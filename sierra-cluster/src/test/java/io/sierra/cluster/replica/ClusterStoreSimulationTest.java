@@ -8,8 +8,10 @@ import io.sierra.storage.SimulationTrace;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.LongRunningTest;
 import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.ScaledTest;
 import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestScale;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -24,12 +26,14 @@ final class ClusterStoreSimulationTest {
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     @SystemTest
     void underRandomFaults_acknowledgedEventsAreStoredOnce_andClusterRecovers() {
-        simulate(RandomTestSeeds.from(0, 1, 6));
+        simulate(RandomTestSeeds.from(0, TestScale.sampled(1, 5)));
+        // Seed 5 adds a failing disk and a full disk to the faults of seed 0.
+        simulate(RandomTestSeeds.from(5, 1));
     }
 
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    @ScaledTest
+    @SampledTest
     void underRandomFaults_allNodesDropExactlyTheTrimmedEvents() {
         simulate(RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS, 1, 3));
     }
@@ -47,20 +51,21 @@ final class ClusterStoreSimulationTest {
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     @ScaledTest
     void withDuplicatesAndForeignClusters_theMembersServe_andTheStatusIsTrue() {
+        // The first ten seeds reach every kind of episode.
         SimulationRun.assertPasses(
                 ClusterSimulationMain.MEMBERSHIP,
                 MembershipSimulation::run,
-                RandomTestSeeds.from(0, 4, 30));
+                RandomTestSeeds.from(0, 2, 10, 30));
     }
 
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    @ScaledTest
+    @SystemTest
     void withLossesOnOneTwoOrAllReplicas_partitionsReplicate_andKeepSurvivingEvents() {
         SimulationRun.assertPasses(
                 ClusterSimulationMain.LOSSES,
                 ClusterStoreSimulation::tellLosses,
-                RandomTestSeeds.from(0, 1, 3));
+                RandomTestSeeds.from(0, 3));
     }
 
     @Test
@@ -75,7 +80,7 @@ final class ClusterStoreSimulationTest {
 
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    @ScaledTest
+    @SampledTest
     void underRandomFaults_emptiedNodesInstallIntactClones() {
         SimulationRun.assertPasses(
                 ClusterSimulationMain.CLONE,

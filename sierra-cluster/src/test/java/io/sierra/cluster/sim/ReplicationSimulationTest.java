@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.ScaledTest;
 import io.sierra.testing.TestScale;
 import java.util.List;
@@ -19,7 +20,7 @@ final class ReplicationSimulationTest {
     @Test
     @ScaledTest
     void everySeed_losesNoCommittedEntries_andRecovers() {
-        LongStream seeds = RandomTestSeeds.from(0, 30, 1_000);
+        LongStream seeds = RandomTestSeeds.from(0, 30, 150, 1_000);
         String failures =
                 seeds.parallel()
                         .mapToObj(ReplicationSimulationTest::failureOf)
@@ -30,7 +31,7 @@ final class ReplicationSimulationTest {
     }
 
     @Test
-    @ScaledTest
+    @SampledTest
     void seedsWithExpiry_replicateAndSplitExpiredRanges_withoutDataLoss() {
         List<InvariantChecker> histories =
                 LongStream.range(0, SEEDS_WITH_EXPIRY)
@@ -44,7 +45,7 @@ final class ReplicationSimulationTest {
     }
 
     @Test
-    @ScaledTest
+    @SampledTest
     void seedsWithClones_loseNoCommittedEntries_andRevealNoErasedContent() {
         int clones =
                 LongStream.range(0, TestScale.choose(20, 200))

@@ -7,6 +7,7 @@ import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -62,7 +63,7 @@ final class CoalescingTaskTest {
     }
 
     static LongStream seeds() {
-        return RandomTestSeeds.from(1, 1, 3);
+        return RandomTestSeeds.from(1, TestScale.sampled(1, 3));
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")

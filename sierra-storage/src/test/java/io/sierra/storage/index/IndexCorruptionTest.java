@@ -8,7 +8,9 @@ import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -149,8 +151,12 @@ class IndexCorruptionTest {
 
     @ParameterizedTest
     @EnumSource
+    @SampledTest
     void anyFileCorruptedWhileClosed_isRebuilt(Corruption corruption) throws IOException {
-        for (String path : files(settledDevice(model()))) {
+        List<String> paths = files(settledDevice(model()));
+        // A directory has three index files, so a stride of four reaches each kind of file.
+        for (int i = 0; i < paths.size(); i += TestScale.choose(4, 1)) {
+            String path = paths.get(i);
             IndexModel model = model();
             MemoryDevice device = settledDevice(model);
             corruption.apply(device, path);

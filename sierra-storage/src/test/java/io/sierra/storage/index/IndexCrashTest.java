@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.testing.ScaledTest;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
@@ -34,11 +33,11 @@ class IndexCrashTest {
     /** Crashes while the fourth segment is flushed, merged with the third, then with the rest. */
     @ParameterizedTest(name = "{0} of the unsynced survives")
     @MethodSource("survivals")
-    @ScaledTest
+    @SystemTest
     void crashDuringFlushOrMerge_keepsLookupsCorrect(String name, UnaryOperator<MemoryDevice> crash)
             throws IOException {
         boolean finished = false;
-        for (int operations = 0; !finished; operations += TestScale.choose(5, 1)) {
+        for (int operations = 0; !finished; operations += TestScale.sampled(5, 1)) {
             MemoryDevice memory = new MemoryDevice();
             FaultyDevice device = new FaultyDevice(memory);
             IndexModel model = new IndexModel(new Random(operations), 15);
@@ -63,7 +62,7 @@ class IndexCrashTest {
     void crashDuringRebuild_keepsLookupsCorrect(String name, UnaryOperator<MemoryDevice> crash)
             throws IOException {
         boolean finished = false;
-        for (int operations = 0; !finished; operations++) {
+        for (int operations = 0; !finished; operations += TestScale.sampled(5, 1)) {
             MemoryDevice memory = new MemoryDevice();
             IndexModel model = new IndexModel(new Random(operations), 15);
             try (IndexFixture fixture = IndexFixture.open(memory, model, FAN_OUT)) {

@@ -12,6 +12,7 @@ import io.sierra.storage.clone.internal.CloneInstaller;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SampledTest;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -45,6 +46,7 @@ final class CloneFaultsTest {
 
     @ParameterizedTest
     @CsvSource({"1, 1, false", "2, 1, true", "1, 2, true"})
+    @SampledTest
     void failedInstallation_leavesABlankOrAWholeStore(
             int donorBuckets, int ownBuckets, boolean donorHasClock) throws IOException {
         CloneNode donor = cluster.addDonor(1, donorBuckets);
@@ -74,6 +76,7 @@ final class CloneFaultsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @SampledTest
     void failedDownload_neverKeepsAWrongFile(boolean hasOutdatedFiles) throws IOException {
         CloneNode donor = cluster.addDonor(1);
         CloneNode receiver = cluster.addReceiver();

@@ -2,6 +2,7 @@ package io.sierra.cluster.writers.internal.clone;
 
 import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -9,12 +10,17 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 
 /** A failure at one file operation, and the disk that the next process finds. */
 record FileFault(
         String name, Consumer<DiskFaultInjector> arm, UnaryOperator<MemoryDevice> aftermath) {
+    private static final int ERROR_STRIDE = 11;
+    private static final int CRASH_STRIDE = 5;
+
     /**
      * Runs the work once, and returns an I/O error, a kill and two power losses for its operations.
+     * At the reduced scale, returns a sample that has an error for each kind of operation.
      */
     static List<FileFault> allOf(DiskFaultInjector disk, DiskFaultInjector.Action work)
             throws IOException {
@@ -25,14 +31,15 @@ record FileFault(
 
         List<FileFault> faults = new ArrayList<>();
         for (int i = 0; i < kinds.length; i++) {
-            for (long nth = 1; nth <= disk.count(kinds[i]) - before[i]; nth++) {
+            int count = Math.toIntExact(disk.count(kinds[i]) - before[i]);
+            int[] calls = IntStream.rangeClosed(1, count).toArray();
+            for (int nth : TestScale.sample(calls, ERROR_STRIDE)) {
                 faults.add(error(kinds[i], nth));
             }
         }
-        for (int point : disk.crashPoints()) {
-            if (point >= start) {
-                faults.addAll(crashesAfter(point - start));
-            }
+        int[] points = IntStream.of(disk.crashPoints()).filter(point -> point >= start).toArray();
+        for (int point : TestScale.sample(points, CRASH_STRIDE)) {
+            faults.addAll(crashesAfter(point - start));
         }
         return faults;
     }
