@@ -16,7 +16,13 @@ final class SignatureFile {
     private static final String HEADER =
             "# The public API of this module in all releases. See"
                     + " docs/internals/api-compatibility.md.\n";
-    private static final Set<String> FROZEN = Set.of("sierra-cluster.txt", "sierra-server-common.txt", "sierra-groups.txt", "sierra-tools.txt", "sierra-server.txt");
+    private static final Set<String> FROZEN =
+            Set.of(
+                    "sierra-cluster.txt",
+                    "sierra-server-common.txt",
+                    "sierra-groups.txt",
+                    "sierra-tools.txt",
+                    "sierra-server.txt");
     private static final List<String> SECTIONS =
             List.of("is", "extends", "components", "extensible", "requires");
     private static final Comparator<String> LINE_ORDER =

@@ -80,7 +80,14 @@ final class ApiCheckTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"sierra-cluster", "sierra-server-common", "sierra-groups", "sierra-tools", "sierra-server"})
+    @ValueSource(
+            strings = {
+                "sierra-cluster",
+                "sierra-server-common",
+                "sierra-groups",
+                "sierra-tools",
+                "sierra-server"
+            })
     void update_refusesAdditionsToFrozenModule(String module, @TempDir Path root)
             throws IOException {
         SampleProject frozen = new SampleProject(root, module);

@@ -49,8 +49,17 @@ class ModularApplicationTest {
                 folder.resolve("module-info.java"), "module app { requires sierra.server; }");
         ScriptRunner.write(folder.resolve("app/Main.java"), MAIN_CLASS);
 
-        run(folder, "javac", "-J" + ChildJvm.QUICK_START, modulePath, "-d", "classes", "module-info.java", "app/Main.java");
-        String output = run(folder, "java", ChildJvm.QUICK_START, modulePath, "--module=app/app.Main");
+        run(
+                folder,
+                "javac",
+                "-J" + ChildJvm.QUICK_START,
+                modulePath,
+                "-d",
+                "classes",
+                "module-info.java",
+                "app/Main.java");
+        String output =
+                run(folder, "java", ChildJvm.QUICK_START, modulePath, "--module=app/app.Main");
 
         assertThat(output.lines()).containsExactly("sierra.server", "true", "true", "reader");
     }

@@ -108,7 +108,7 @@ final class ArchitectureTest {
     @ArchTest
     static final ArchRule jgroups = confineLibraryTo("cluster.transport", "org.jgroups..");
 
-        /** Agrona's buffers and queues need a JVM flag that an embedding application may not set. */
+    /** Agrona's buffers and queues need a JVM flag that an embedding application may not set. */
     @ArchTest
     static final ArchRule onlyCollectionsComeFromAgrona =
             noClasses()

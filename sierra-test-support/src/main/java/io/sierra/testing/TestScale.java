@@ -14,7 +14,7 @@ public final class TestScale {
         return Boolean.getBoolean("sierra.fullScale");
     }
 
-        /** Returns true if even the slowest tests run all their cases. */
+    /** Returns true if even the slowest tests run all their cases. */
     public static boolean isExhaustive() {
         return Boolean.getBoolean("sierra.exhaustive");
     }

@@ -196,10 +196,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
 
     private ClockSkewEstimator newClockSkewEstimator(InstantSource clock) {
         return new ClockSkewEstimator(
-                Terms.MAX_NODES,
-                clock,
-                runtime.nanoClock(),
-                runtime.randomLong());
+                Terms.MAX_NODES, clock, runtime.nanoClock(), runtime.randomLong());
     }
 
     private CloneService newCloneService(

@@ -8,9 +8,9 @@
  * <ol>
  *   <li>The server's {@code GroupPoll} looks up the consumer's {@code PollingMember}. A new member
  *       joins through {@link Groups}, the entry point of this package.
- *   <li>{@code LocalGroupCoordinator} applies the join to the {@code ConsumerGroup}, and appends the
- *       result to the stream {@code $group-<name>} with an expected version. The coordinator then
- *       tells the member which partitions to read, through {@link GroupMember}.
+ *   <li>{@code LocalGroupCoordinator} applies the join to the {@code ConsumerGroup}, and appends
+ *       the result to the stream {@code $group-<name>} with an expected version. The coordinator
+ *       then tells the member which partitions to read, through {@link GroupMember}.
  *   <li>{@code GroupPoll} reads new events from these partitions, and {@code RetryReader} adds the
  *       failed events that are due. {@code InFlightTracker} records the page as unacknowledged.
  *   <li>The next poll acknowledges the page, and may reject some events. The group stores

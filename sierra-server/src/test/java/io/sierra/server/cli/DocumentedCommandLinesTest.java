@@ -240,7 +240,8 @@ final class DocumentedCommandLinesTest {
                 texts.put(file.toString(), OTHER_PROGRAM.matcher(text).replaceAll(""));
             }
         }
-        for (String module : List.of("storage", "cluster", "server-common", "groups", "tools", "server")) {
+        for (String module :
+                List.of("storage", "cluster", "server-common", "groups", "tools", "server")) {
             for (Path file : filesIn("sierra-" + module + "/src/main/java", ".*\\.java")) {
                 String source = Files.readString(file).replaceAll("'(sierradb [^']*)'", "`$1`");
                 if (source.contains("--") || source.contains("sierradb ")) {

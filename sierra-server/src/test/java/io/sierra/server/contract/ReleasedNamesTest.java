@@ -63,7 +63,11 @@ final class ReleasedNamesTest extends AbstractServerTest<TestServer> {
 
         Set<String> names = namesIn(withPlaceholders(text), FIELD);
         for (String file : List.of("StoreInfo.java", "ClusterInfo.java")) {
-            String source = Files.readString(Path.of("../sierra-server-common/src/main/java/io/sierra/server/info", file));
+            String source =
+                    Files.readString(
+                            Path.of(
+                                    "../sierra-server-common/src/main/java/io/sierra/server/info",
+                                    file));
             CONDITIONAL_FIELD.matcher(source).results().forEach(field -> names.add(field.group(1)));
         }
         assertIncludesReleased("info-fields.txt", names);

@@ -39,7 +39,8 @@ final class ErrorsPageTest {
     @Test
     void everyCodeOfTheServerIsListed() throws IOException {
         Set<String> codes = new TreeSet<>();
-        for (Path file : ModuleSources.of("sierra-server-common", "sierra-groups", "sierra-server")) {
+        for (Path file :
+                ModuleSources.of("sierra-server-common", "sierra-groups", "sierra-server")) {
             if (canReply(file)) {
                 FIRST_WORD
                         .matcher(Files.readString(file))

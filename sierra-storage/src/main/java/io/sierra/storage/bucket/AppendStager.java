@@ -84,7 +84,8 @@ final class AppendStager {
         this.salts = new Salts(context.files().secrets());
         this.clock = EventClock.of(context.files().clock());
         this.prefetch = new AppendPrefetcher(reader);
-        this.heads = new StreamHeadCache(reader, prefetch, logs::committedEnd, context.cacheBytes());
+        this.heads =
+                new StreamHeadCache(reader, prefetch, logs::committedEnd, context.cacheBytes());
         this.deduplicator = new AppendDeduplicator(reader, prefetch);
         this.validator =
                 new AppendValidator(

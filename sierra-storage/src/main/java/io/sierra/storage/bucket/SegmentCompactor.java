@@ -152,7 +152,11 @@ final class SegmentCompactor implements AutoCloseable {
         this.catalogue = catalogue;
         this.waiting =
                 new PendingTombstones(
-                        hidden, confirmed, files.eraseDelayMillis(), context.tombstones(), bucketId);
+                        hidden,
+                        confirmed,
+                        files.eraseDelayMillis(),
+                        context.tombstones(),
+                        bucketId);
         this.lookups = new TombstoneLookup(index, damage);
         this.task =
                 new BackgroundTask(

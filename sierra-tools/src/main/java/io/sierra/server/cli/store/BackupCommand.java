@@ -183,7 +183,8 @@ final class BackupCommand extends StoreCommand {
     private int backUpFiles(TargetLocation location) throws IOException, SettingsException {
         Path directory = dataDirectory();
         try (StoreFiles store = StoreFiles.open(directory)) {
-            new BackupOverwriteGuard(location, BackupKind.DIR, /* takesOver= */ false, err()).admit(store);
+            new BackupOverwriteGuard(location, BackupKind.DIR, /* takesOver= */ false, err())
+                    .admit(store);
 
             if (location.isContinuous()) {
                 throw new CommandFailedException(
@@ -232,7 +233,8 @@ final class BackupCommand extends StoreCommand {
                         location, cut.store().storeId(), source.history());
             }
             BackupKind kind = continuous.startsLog() ? BackupKind.CONTINUOUS : BackupKind.ADDRESS;
-            BackupOverwriteGuard guard = new BackupOverwriteGuard(location, kind, continuous.takesOver, err());
+            BackupOverwriteGuard guard =
+                    new BackupOverwriteGuard(location, kind, continuous.takesOver, err());
             guard.admit(source);
             if (isContinuous || continuous.startsLog()) {
                 return backUpContinuously(server, source, location, guard);
@@ -261,7 +263,10 @@ final class BackupCommand extends StoreCommand {
     }
 
     private int backUpContinuously(
-            RemoteServer server, RemoteStore source, TargetLocation location, BackupOverwriteGuard guard)
+            RemoteServer server,
+            RemoteStore source,
+            TargetLocation location,
+            BackupOverwriteGuard guard)
             throws IOException {
         if (keep != null) {
             throw wrongUsage("--keep does not apply to a continuous backup: use --keep-days");

@@ -31,7 +31,8 @@ final class BackupOverwriteGuard {
     private boolean isTakeoverPending;
     private boolean isAsItWas;
 
-    BackupOverwriteGuard(TargetLocation location, BackupKind kind, boolean takesOver, PrintWriter err) {
+    BackupOverwriteGuard(
+            TargetLocation location, BackupKind kind, boolean takesOver, PrintWriter err) {
         this.kind = kind;
         this.location = location;
         this.isTakeoverPending = takesOver;

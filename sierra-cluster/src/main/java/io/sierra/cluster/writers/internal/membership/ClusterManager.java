@@ -552,13 +552,14 @@ public final class ClusterManager {
 
     /** Runs the periodic checks, which visit the partitions only if something may have changed. */
     private void checkCluster(long now) {
-        monitors.health().onTick(
-                now,
-                partitions.voters(),
-                components.availability.hearsAllLeaders()
-                        && offline.isEmpty()
-                        && !replicas.isAnyStalled(NodeHealthMonitor.STALL_TIMEOUT),
-                replicas.isOverloaded());
+        monitors.health()
+                .onTick(
+                        now,
+                        partitions.voters(),
+                        components.availability.hearsAllLeaders()
+                                && offline.isEmpty()
+                                && !replicas.isAnyStalled(NodeHealthMonitor.STALL_TIMEOUT),
+                        replicas.isOverloaded());
 
         boolean isPolling = components.offlineReplicas.review(now, nodes.running());
         boolean isSteady = !partitions.scanIfChanged(now) && !isPolling;

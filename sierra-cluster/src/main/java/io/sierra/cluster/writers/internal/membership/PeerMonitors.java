@@ -2,7 +2,6 @@ package io.sierra.cluster.writers.internal.membership;
 
 import io.sierra.cluster.ClusterOptions;
 import io.sierra.cluster.ClusterStatus;
-import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Terms;
 import io.sierra.cluster.remote.KnownPartitions;
 import io.sierra.cluster.replica.Replicas;

@@ -2,8 +2,6 @@ package io.sierra.server.groups.internal.delivery;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-
-
 import io.sierra.cluster.subscription.Positions;
 import io.sierra.server.groups.Unacknowledged;
 import io.sierra.server.groups.internal.FailedStream;
@@ -23,7 +21,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-
 import org.agrona.collections.Long2LongHashMap;
 import org.agrona.collections.LongArrayQueue;
 import org.jspecify.annotations.Nullable;
