@@ -141,6 +141,21 @@
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- This execution follows the package phase, so child processes can run the jar. -->
+            <id>integration-test</id>
+            <configuration>
+              <systemPropertyVariables>
+                <sierra.serverJar>${project.build.directory}/sierra-server.jar</sierra.serverJar>
+              </systemPropertyVariables>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
@@ -223,6 +238,14 @@
       <id>system</id>
       <properties>
         <tests.forks>3</tests.forks>
+        <!-- PasswordHashTest hashes at the production cost. -->
+        <tests.passwordIterations>1000</tests.passwordIterations>
+      </properties>
+    </profile>
+    <profile>
+      <id>exhaustive</id>
+      <properties>
+        <tests.passwordIterations/>
       </properties>
     </profile>
     <profile>

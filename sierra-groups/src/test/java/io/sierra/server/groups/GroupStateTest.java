@@ -9,7 +9,7 @@ import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.internal.ConsumerGroup;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -79,7 +79,7 @@ final class GroupStateTest {
     /** Also checks that rebalancing terminates: otherwise {@link #rebalanced} would not return. */
     @ParameterizedTest
     @MethodSource("seeds")
-    @ScaledTest
+    @SampledTest
     void unreadablePartitions_moveToHealthyNodes_andOthersStayBalanced(long seed)
             throws IOException {
         Random random = new Random(seed);

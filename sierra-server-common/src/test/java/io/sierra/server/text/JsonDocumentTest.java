@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -85,7 +85,7 @@ class JsonDocumentTest {
     }
 
     @Test
-    @ScaledTest
+    @SampledTest
     void randomlyMutatedDocuments_getSameResultAsJackson() {
         long seed = 20261121;
         Random random = new Random(seed);

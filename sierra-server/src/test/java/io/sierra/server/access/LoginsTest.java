@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.access.Logins.Outcome;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests password verification for clients that share one address. */
-@ScaledTest
+@SampledTest
 @IntegrationTest
 final class LoginsTest {
     private final Accounts accounts = new Accounts(User.blank(User.DEFAULT));

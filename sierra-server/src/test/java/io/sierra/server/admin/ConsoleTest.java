@@ -636,8 +636,9 @@ final class ConsoleTest {
                         + "#/state?prefix=user-&code=(state%3D0,event)%3D%3Estate%2Bevent.payload.n");
         browser.await(".state .result", "Nothing computed yet");
 
-        double seconds = bestSecondsOfFold();
-        if (isMachineFree()) {
+        boolean isTimed = isMachineFree();
+        double seconds = bestSecondsOfFold(isTimed ? 3 : 1);
+        if (isTimed && isMachineFree()) {
             assertThat(seconds).isLessThan(3);
         }
         browser.evaluate(
@@ -722,10 +723,10 @@ final class ConsoleTest {
         assertThat(browser.evaluate(readings)).isEqualTo("1,true,Größe,Next");
     }
 
-    /** Returns the best of up to three runs, because the machine may be shared. */
-    private static double bestSecondsOfFold() {
+    /** Returns the best of several runs, because the machine may be shared. */
+    private static double bestSecondsOfFold(int runs) {
         double best = Double.MAX_VALUE;
-        for (int i = 0; i < 3 && best >= 3; i++) {
+        for (int i = 0; i < runs && best >= 3; i++) {
             long start = System.nanoTime();
             browser.click(".state button.main");
             browser.await(".state .result", "449985000");

@@ -8,7 +8,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests authentication and ACL permissions, with the reply texts of Redis. */
-@ScaledTest
+@SampledTest
 @IntegrationTest
 class AccessControlTest extends AbstractServerTest<RealServer> {
     private static final String NO_LOGIN = "-NOAUTH Authentication required.\r\n";

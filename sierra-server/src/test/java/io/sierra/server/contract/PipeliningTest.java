@@ -7,6 +7,7 @@ import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.LongRunningTest;
 import io.sierra.testing.PollingSupport;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
@@ -210,7 +211,13 @@ class PipeliningTest extends AbstractServerTest<TestServer> {
         assertThat(client.readFrame()).isEqualTo(":0\r\n");
     }
 
-    @RepeatedTest(20)
+    @RepeatedTest(17)
+    @LongRunningTest
+    void halfClosedClientReceivesAllReplies_inMoreRuns() throws IOException {
+        halfClosedClientReceivesAllReplies();
+    }
+
+    @RepeatedTest(3)
     @SystemTest
     void halfClosedClientReceivesAllReplies() throws IOException {
         StringBuilder requests = new StringBuilder();

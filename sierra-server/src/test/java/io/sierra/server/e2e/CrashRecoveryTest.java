@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @IntegrationTest
 @ScaledTest
 class CrashRecoveryTest {
-    private static final int ROUNDS = TestScale.choose(1, 3);
+    private static final int ROUNDS = TestScale.choose(1, 2, 3);
     private static final int CLIENTS = 5;
     private static final int PIPELINE = 100;
 

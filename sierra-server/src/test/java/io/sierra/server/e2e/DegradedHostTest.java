@@ -7,6 +7,7 @@ import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestPorts;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -109,7 +110,7 @@ final class DegradedHostTest {
         for (int i = 0; i < NODES; i++) {
             launchWithFullLog(i);
         }
-        for (int i = 0; i < NODES; i++) {
+        for (int i = 0; i < TestScale.sampled(1, NODES); i++) {
             awaitHealthy();
             assertThat(node(i).terminate()).isZero();
             assertThat(node(i).lines()).noneMatch(line -> line.contains("stopping"));
@@ -118,6 +119,7 @@ final class DegradedHostTest {
             launchWithFullLog(i);
             awaitAppends(i);
         }
+        awaitHealthy();
     }
 
     @Test

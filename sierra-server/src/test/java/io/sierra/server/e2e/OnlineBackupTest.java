@@ -2,6 +2,7 @@ package io.sierra.server.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.e2e.AppendLedger.SentAppend;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
@@ -222,12 +223,10 @@ class OnlineBackupTest {
         assertThat(names(target().resolve("manifests"))).isEqualTo(before);
     }
 
-    private static List<String> run(String... arguments) throws Exception {
-        try (ServerProcess command = ServerProcess.launch(arguments)) {
-            int exitCode = command.awaitEnd();
-            assertThat(exitCode).as("%s", command.lines()).isZero();
-            return command.lines();
-        }
+    private List<String> run(String... arguments) {
+        CommandLineResult result = CommandLineResult.of(home, arguments);
+        assertThat(result.exitCode()).as("%s", result).isZero();
+        return result.out().lines().toList();
     }
 
     /** Returns the event ids of each partition of an intact store, in sequence order. */

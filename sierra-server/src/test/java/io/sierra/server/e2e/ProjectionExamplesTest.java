@@ -9,6 +9,7 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.ChildJvm;
 import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestScale;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -39,7 +40,6 @@ import org.junit.jupiter.api.io.TempDir;
 @SystemTest
 class ProjectionExamplesTest {
     private static final Path EXAMPLES = Path.of("..", "docs", "examples");
-    private static final int KILLS = 3;
     private static final int MAX_MILLIS_BEFORE_KILL = 300;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
     private static final List<String> LIBRARIES_OF_LETTUCE =
@@ -53,12 +53,13 @@ class ProjectionExamplesTest {
     void shellExample_countsEachEventOnce() throws Exception {
         RedisCli.assumeInstalled();
         ProgramAssumptions.assumeInstalled("jq", "the shell example");
-        run("sh", EXAMPLES.resolve("count-events.sh").toString());
+        run(/* kills= */ 3, "sh", EXAMPLES.resolve("count-events.sh").toString());
     }
 
     @Test
     void javaExample_countsEachEventOnce() throws Exception {
         run(
+                /* kills= */ TestScale.sampled(1, 3),
                 ChildJvm.JAVA,
                 ChildJvm.QUICK_START,
                 "-cp",
@@ -66,7 +67,7 @@ class ProjectionExamplesTest {
                 EXAMPLES.resolve("CountEvents.java").toString());
     }
 
-    private void run(String... example) throws Exception {
+    private void run(int kills, String... example) throws Exception {
         try (RealServer server = new RealServer()) {
             List<String> command = new ArrayList<>(List.of(example));
             Path state = directory.resolve("counts");
@@ -74,7 +75,7 @@ class ProjectionExamplesTest {
             command.add(Integer.toString(server.address().getPort()));
 
             try (BackgroundAppender writer = new BackgroundAppender(server.address())) {
-                for (int kill = 0; kill < KILLS; kill++) {
+                for (int kill = 0; kill < kills; kill++) {
                     long before = sum(countsIn(state));
                     Process process = start(command);
                     try {
@@ -151,6 +152,9 @@ class ProjectionExamplesTest {
         private static final List<String> NAMES = List.of("Placed", "Shipped", "not done yet");
         private static final int STREAMS = 50;
 
+        /** Leaves the processors to an example that is starting. */
+        private static final int PAUSE_MILLIS = TestScale.sampled(10, 0);
+
         private final RespClient client;
         private final Map<String, Long> appended = new TreeMap<>();
         private final Thread thread = Thread.ofPlatform().unstarted(this::append);
@@ -169,8 +173,9 @@ class ProjectionExamplesTest {
             try {
                 for (int i = 0; !finishing; i++) {
                     append("stream-" + i % STREAMS, NAMES.get(i % NAMES.size()));
+                    Thread.sleep(PAUSE_MILLIS);
                 }
-            } catch (IOException | AssertionError e) {
+            } catch (IOException | InterruptedException | AssertionError e) {
                 problem = e;
             }
         }

@@ -13,6 +13,15 @@ final class PythonExamples {
     static final Path DIRECTORY = Path.of("..", "docs", "examples").toAbsolutePath();
     static final Path CLIENT = Path.of("..", "clients", "python").toAbsolutePath();
 
+    /** Prefers the system's pip, because installing pip takes longer than installing redis-py. */
+    private static final String INSTALL =
+            """
+            package=redis==8.2.1
+            python3 -m venv --without-pip . &&
+              python3 -m pip --python bin/python3 install --quiet $package && exit
+            python3 -m venv . && bin/pip install --quiet $package
+            """;
+
     private final Path environment;
 
     /** Installs redis-py into a virtual environment. */
@@ -20,7 +29,8 @@ final class PythonExamples {
         this.environment = environment;
         assumeInstalled();
         outputOf(
-                shell("python3 -m venv . && bin/pip install --quiet redis==8.2.1", "")
+                new ProcessBuilder("sh", "-c", INSTALL)
+                        .redirectErrorStream(true)
                         .directory(environment.toFile()));
     }
 

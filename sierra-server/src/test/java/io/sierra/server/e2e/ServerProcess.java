@@ -4,14 +4,12 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.testing.ChildJvm;
 import io.sierra.testing.TestScale;
 import java.io.BufferedReader;
-import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -19,7 +17,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /** Runs the server in a child JVM, with the flags of {@code bin/sierradb}. */
 final class ServerProcess implements AutoCloseable {
@@ -103,6 +100,7 @@ final class ServerProcess implements AutoCloseable {
                         List.of("../bin/sierradb"),
                         Map.of(
                                 "SIERRA_DIR", directory.toString(),
+                                "SIERRA_JAVA_OPTS", ChildJvm.QUICK_START,
                                 "SIERRA_NETWORK_CLIENT_ADDRESS", "127.0.0.1:0",
                                 "XDG_CONFIG_HOME", directory.toString()));
         server.awaitReady();
@@ -145,10 +143,9 @@ final class ServerProcess implements AutoCloseable {
             command.addAll(List.of("env", "--default-signal=HUP"));
         }
         command.add(ChildJvm.JAVA);
-        command.add("@" + Path.of("..", "bin", "jvm.options"));
-        command.add(ChildJvm.QUICK_START);
+        command.addAll(ServerJvmOptions.create());
         command.addAll(jvmOptions);
-        command.addAll(List.of("-ea", "-cp", classPath(), "io.sierra.server.cli.Main"));
+        command.add("io.sierra.server.cli.Main");
         command.addAll(List.of(arguments));
         return spawn(command, environment);
     }
@@ -161,13 +158,6 @@ final class ServerProcess implements AutoCloseable {
                 .removeIf(k -> k.startsWith("SIERRA_") || k.startsWith("AWS_"));
         builder.environment().putAll(environment);
         return new ServerProcess(builder.start());
-    }
-
-    /** Returns the class path without the test classes, which have their own log configuration. */
-    private static String classPath() {
-        return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
-                .filter(e -> !e.endsWith("test-classes"))
-                .collect(Collectors.joining(File.pathSeparator));
     }
 
     InetSocketAddress address() {

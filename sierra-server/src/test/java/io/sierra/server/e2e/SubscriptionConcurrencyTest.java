@@ -8,6 +8,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -47,7 +48,9 @@ class SubscriptionConcurrencyTest {
 
     static LongStream seeds() {
         Long seed = Long.getLong("sierra.seed");
-        return seed == null ? LongStream.of(1, 2, System.nanoTime()) : LongStream.of(seed);
+        return seed == null
+                ? LongStream.of(System.nanoTime(), 1, 2).limit(TestScale.sampled(1, 3))
+                : LongStream.of(seed);
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")

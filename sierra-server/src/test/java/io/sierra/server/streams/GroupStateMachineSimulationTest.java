@@ -15,7 +15,7 @@ import io.sierra.server.streams.Outcome.Delivery;
 import io.sierra.server.streams.RequestLog.Event;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -66,7 +66,7 @@ final class GroupStateMachineSimulationTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    @ScaledTest
+    @SampledTest
     void nodesAgreeOnState_andEveryEntryIsDeliveredAndAcknowledged(long seed) throws IOException {
         random = new Random(seed);
         append(

@@ -16,7 +16,7 @@ public final class RespClient implements AutoCloseable {
     public static final int TIMEOUT_MILLIS = 40_000;
 
     private final Socket socket = new Socket();
-    private final InputStream in;
+    private final Input in;
 
     public RespClient(InetSocketAddress server) throws IOException {
         this(server, 1 << 16);
@@ -27,7 +27,7 @@ public final class RespClient implements AutoCloseable {
         socket.setTcpNoDelay(true);
         socket.setSoTimeout(TIMEOUT_MILLIS);
         socket.connect(server);
-        in = new BufferedInputStream(socket.getInputStream());
+        in = new Input(socket.getInputStream());
     }
 
     /** Encodes a request as a RESP array of bulk strings. */
@@ -142,7 +142,7 @@ public final class RespClient implements AutoCloseable {
         int current = 0;
         while (previous != '\r' || current != '\n') {
             previous = current;
-            current = in.read();
+            current = in.nextByte();
             if (current < 0) {
                 throw new EOFException("the server closed the connection");
             }
@@ -150,5 +150,16 @@ public final class RespClient implements AutoCloseable {
         }
         frame.writeBytes(line.toString().getBytes(StandardCharsets.ISO_8859_1));
         return line.substring(0, line.length() - 2);
+    }
+
+    private static final class Input extends BufferedInputStream {
+        Input(InputStream source) {
+            super(source);
+        }
+
+        /** Like {@link #read()}, but takes no lock for a byte that is already buffered. */
+        int nextByte() throws IOException {
+            return pos < count ? Byte.toUnsignedInt(buf[pos++]) : read();
+        }
     }
 }

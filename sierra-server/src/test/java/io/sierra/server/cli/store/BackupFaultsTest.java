@@ -14,7 +14,6 @@ import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.EventViews;
 import io.sierra.testing.LongRunningTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
@@ -35,7 +34,6 @@ import java.util.TreeMap;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
@@ -234,7 +232,6 @@ final class BackupFaultsTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    @ScaledTest
     void restore_equalsTheModelOrReportsTheLoss_whateverObjectIsBroken(long seed)
             throws IOException {
         random = new Random(seed);
@@ -256,12 +253,10 @@ final class BackupFaultsTest {
                         .filter(file -> file.startsWith(home.resolve("target/log")))
                         .toList()
                         .getLast();
-        for (int index : TestScale.sample(IntStream.range(0, files.size()).toArray(), 4)) {
+        for (int index = 0; index < files.size(); index++) {
             Path file = files.get(index);
             byte[] intact = Files.readAllBytes(file);
-            for (Fault fault :
-                    TestScale.choose(
-                            List.of(Fault.values()[random.nextInt(3)]), List.of(Fault.values()))) {
+            for (Fault fault : faultsOf(index, seed)) {
                 byte[] broken = intact.clone();
                 int at = random.nextInt(intact.length - 1);
                 broken[at] ^= 0x40;
@@ -291,6 +286,13 @@ final class BackupFaultsTest {
     @LongRunningTest
     void restore_equalsTheModelOrReportsTheLoss_withMoreSeeds(long seed) throws IOException {
         restore_equalsTheModelOrReportsTheLoss_whateverObjectIsBroken(seed);
+    }
+
+    /** Outside an exhaustive run, each object gets one fault, and the faults take turns. */
+    private static List<Fault> faultsOf(int objectIndex, long seed) {
+        List<Fault> all = List.of(Fault.values());
+        Fault next = all.get(Math.floorMod(seed + objectIndex, all.size()));
+        return TestScale.sampled(List.of(next), all);
     }
 
     /** Runs a restore and the commands that it suggests. Returns true if it was exact. */
@@ -383,15 +385,13 @@ final class BackupFaultsTest {
      */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @ScaledTest
     void unreadablePartition_lagsAloneAndCatchesUp(boolean isSealed) throws IOException {
         try (Store store = new Store("live")) {
             store.appendToAll(100);
             store.backUp(" --take-over");
         }
         Instant complete = model.lastKey();
-        for (int partition :
-                TestScale.sample(IntStream.range(0, PARTITIONS).toArray(), PARTITIONS)) {
+        for (int partition = 0; partition < TestScale.sampled(1, PARTITIONS); partition++) {
             Event victim;
             List<Event> all;
             try (Store store = new Store("live")) {

@@ -3,7 +3,7 @@ package io.sierra.server.cli.transfer;
 import io.sierra.storage.SimulationRun;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
 final class TransferSimulationTest {
     @Test
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
-    @ScaledTest
+    @SampledTest
     void exportAndImport_neitherLoseEventsNorResurrectDeletedOnes() {
         SimulationRun.assertPasses(
                 TransferSimulation.OPTION, TransferSimulation::run, RandomTestSeeds.from(0, 2, 12));

@@ -9,7 +9,7 @@ import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.cli.transfer.internal.imports.Importer;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -485,7 +485,7 @@ final class VersionedImportTest {
     /** Each export has the whole stream so far, with one line that may be invalid or edited. */
     @ParameterizedTest
     @EnumSource
-    @ScaledTest
+    @SampledTest
     void randomExports_addExactlyTheirNewLinesOrNothing(Source next) throws IOException {
         SplittableRandom random = new SplittableRandom(next.name().hashCode());
         for (int round = 0; round < TestScale.choose(2, 8); round++) {

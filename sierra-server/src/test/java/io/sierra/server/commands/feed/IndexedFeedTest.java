@@ -24,8 +24,9 @@ import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.EventViews;
 import io.sierra.storage.selection.internal.IndexQuery;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.SystemTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -44,7 +45,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Compares indexed reads with scans, under trims, erasures, compaction, compression and corrupt
  * index files.
  */
-@ScaledTest
+@SampledTest
 final class IndexedFeedTest {
     private static final int PARTITIONS = 3;
     private static final List<String> RARE_STREAMS = List.of("invoice-", "größe:", "plain");
@@ -60,7 +61,7 @@ final class IndexedFeedTest {
     private long scannedReads;
 
     static LongStream seeds() {
-        return RandomTestSeeds.from(1, 2, 10);
+        return RandomTestSeeds.from(1, TestScale.sampled(2, 10));
     }
 
     @ParameterizedTest
