@@ -37,7 +37,8 @@ class ClusterEquivalenceTest {
     private static final int NODES = 3;
     private static final Partitioning PARTITIONING = new Partitioning(8, 2);
 
-    private static final int ROUNDS = Integer.getInteger("sierra.rounds", TestScale.sampled(10, 40));
+    private static final int ROUNDS =
+            Integer.getInteger("sierra.rounds", TestScale.sampled(10, 40));
 
     private static final int PIPELINE_COMMANDS = 40;
 

@@ -99,10 +99,14 @@ final class ServerProcess implements AutoCloseable {
                 spawn(
                         List.of("../bin/sierradb"),
                         Map.of(
-                                "SIERRA_DIR", directory.toString(),
-                                "SIERRA_JAVA_OPTS", ChildJvm.QUICK_START,
-                                "SIERRA_NETWORK_CLIENT_ADDRESS", "127.0.0.1:0",
-                                "XDG_CONFIG_HOME", directory.toString()));
+                                "SIERRA_DIR",
+                                directory.toString(),
+                                "SIERRA_JAVA_OPTS",
+                                ChildJvm.QUICK_START,
+                                "SIERRA_NETWORK_CLIENT_ADDRESS",
+                                "127.0.0.1:0",
+                                "XDG_CONFIG_HOME",
+                                directory.toString()));
         server.awaitReady();
         return server;
     }
