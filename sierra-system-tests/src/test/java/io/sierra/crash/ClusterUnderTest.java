@@ -29,7 +29,7 @@ final class ClusterUnderTest implements AutoCloseable {
     private static final int WRITERS_PER_PARTITION = 3;
     private static final int READERS = 4;
     private static final int WAIT_TIMEOUT_SECONDS = 90;
-    private static final int POLL_MILLIS = 50;
+    private static final int POLL_MILLIS = 200;
     private static final int STATUS_TIMEOUT_MILLIS = 5_000;
 
     /** Timeouts after which clients fail over to another node. */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * reply. Not thread-safe.
  */
 final class FailoverClient implements AutoCloseable {
-    private static final int RETRY_DELAY_MILLIS = 10;
+    private static final int RETRY_DELAY_MILLIS = ScenarioScale.choose(100, 10);
     private static final int RETRY_TIMEOUT_SECONDS = 90;
 
     /** Limits the doubling of the timeout, without which a slow machine might never get a reply. */

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
 
@@ -19,6 +20,9 @@ import java.util.stream.IntStream;
 final class LanguageClientsScenario {
     private static final int RACING_DECISIONS = 5;
     private static final StoreLayout LAYOUT = new StoreLayout(4 << 20, 1, 4);
+
+    /** The drivers that generate load in a sample: each language, and both protocols. */
+    private static final Set<String> LOAD_SAMPLE = Set.of("python2", "typescript3", "go3");
 
     private final ScenarioContext run;
     private final List<LanguageDriver> drivers = new ArrayList<>();
@@ -171,7 +175,7 @@ final class LanguageClientsScenario {
 
     private List<Load> startLoad(String address) throws InterruptedException {
         List<Load> loads = new ArrayList<>();
-        for (LanguageDriver driver : drivers) {
+        for (LanguageDriver driver : driversUnderLoad()) {
             loads.add(
                     new Load(
                             driver,
@@ -181,6 +185,12 @@ final class LanguageClientsScenario {
         }
         inParallel(loads, LanguageClientsScenario::awaitProgress);
         return loads;
+    }
+
+    private List<LanguageDriver> driversUnderLoad() {
+        return drivers.stream()
+                .filter(driver -> !ScenarioScale.isSample() || LOAD_SAMPLE.contains(driver.name()))
+                .toList();
     }
 
     private static void awaitProgress(Load load) throws InterruptedException {

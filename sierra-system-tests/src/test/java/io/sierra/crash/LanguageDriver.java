@@ -56,6 +56,10 @@ final class LanguageDriver implements AutoCloseable {
         jobs.values().forEach(job -> job.add("end of the process"));
     }
 
+    String name() {
+        return name;
+    }
+
     /** Replaces each {@code @} with the driver's name, so that drivers can share a server. */
     String own(String text) {
         return text.replace("@", name);

@@ -31,6 +31,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class OrderWorkload implements AutoCloseable {
     private static final int MAX_THINK_MILLIS = 100;
+    private static final int ORDER_PAUSE_MILLIS = ScenarioScale.choose(1_000, 0);
     private static final int WAIT_TIMEOUT_SECONDS = 90;
 
     /** The payload is large enough to fill segments. */
@@ -77,6 +78,7 @@ final class OrderWorkload implements AutoCloseable {
             cluster.addLoad(isStopping -> {
                 for (int number = 0; !isStopping.getAsBoolean(); number++) {
                     orders.add(placeAndPay(prefix + number, choices));
+                    TimeUnit.MILLISECONDS.sleep(ORDER_PAUSE_MILLIS);
                 }
             });
         }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class ResumingSubscriber implements AutoCloseable {
     private static final int WINDOW = 512;
     private static final int ACKNOWLEDGE_EVERY = 200;
-    private static final int POLL_MILLIS = 5;
+    private static final int POLL_MILLIS = ScenarioScale.choose(50, 5);
     private static final int WAIT_TIMEOUT_SECONDS = 60;
     private static final int TIMEOUT_MILLIS = 60_000;
     private static final int CLUSTER_TIMEOUT_MILLIS = 4_000;

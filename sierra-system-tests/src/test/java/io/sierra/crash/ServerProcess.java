@@ -32,7 +32,19 @@ final class ServerProcess implements AutoCloseable {
     static final String SHORT_RUN = "sierra.shortRun";
 
     private static final int TIMEOUT_SECONDS = 120;
-    private static final int POLL_MILLIS = 2;
+    private static final int POLL_MILLIS = 20;
+
+    /**
+     * Saves processor time in a sample. The CDS archive is made with ZGC, and therefore works only
+     * without compressed pointers.
+     */
+    private static final List<String> SAMPLE_FLAGS =
+            List.of(
+                    "-XX:-UseZGC",
+                    "-XX:+UseSerialGC",
+                    "-XX:-UseCompressedOops",
+                    "-XX:MetaspaceSize=128m",
+                    "-Dsierra.passwordIterations=1000");
 
     private final Process process;
     private final Thread reading;
@@ -75,6 +87,9 @@ final class ServerProcess implements AutoCloseable {
         command.add("@" + home.resolve("bin/jvm.options"));
         if (Boolean.getBoolean(SHORT_RUN)) {
             command.add(ChildJvm.QUICK_START);
+        }
+        if (ScenarioScale.isSample()) {
+            command.addAll(SAMPLE_FLAGS);
         }
         Path archive = buildOf(home).resolve("sierra-server.jsa");
         if (Files.isRegularFile(archive) && Files.size(archive) > 0) {

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 final class ServerShutdownScenarios {
     private static final PipelinedWriter.Workload PROFILE =
             new PipelinedWriter.Workload(3, 0, 5, 5_000);
-    private static final int STOPS = 4;
+    private static final int STOPS = ScenarioScale.choose(2, 4);
     private static final int LOAD_MILLIS = 700;
     private static final int PAUSE_MILLIS = 3_000;
 

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 /** Scenarios with a full or read-only disk. */
 final class UnwritableDiskScenarios {
     private static final int DISK_MEGABYTES = 160;
-    private static final int FIRST_BALLAST_MEGABYTES = 90;
+    private static final int FIRST_BALLAST_MEGABYTES = ScenarioScale.choose(114, 90);
     private static final StoreLayout SHAPE = new StoreLayout(1 << 20, 2, 8);
     private static final PipelinedWriter.Workload PROFILE =
             new PipelinedWriter.Workload(60, 0, 0, 1_000_000);

@@ -9,6 +9,7 @@ import io.sierra.server.info.ClusterHealth;
 import io.sierra.server.info.ClusterInfo;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.internal.BulkWriteRule;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,14 +42,14 @@ final class VolumeRecoveryScenario implements AutoCloseable {
 
     private static final int VOLUME_MEGABYTES = 220;
     private static final int FREE_MEGABYTES = VOLUME_MEGABYTES / 5;
-    private static final int HISTORY_MEGABYTES = 96;
+    private static final int HISTORY_MEGABYTES = ScenarioScale.choose(56, 96);
     private static final int TIMEOUT_SECONDS = 120;
 
     /** Compressing the history takes minutes while other tests share the processors. */
     private static final int HISTORY_TIMEOUT_SECONDS = 360;
 
     private static final int BATCH_EVENTS = 32;
-    private static final int LOAD_PAUSE_MILLIS = 100;
+    private static final int LOAD_PAUSE_MILLIS = ScenarioScale.choose(500, 100);
 
     private final ScenarioContext run;
     private final List<Machine> machines = new ArrayList<>();
@@ -61,11 +62,15 @@ final class VolumeRecoveryScenario implements AutoCloseable {
             return (point.getTotalSpace() - point.getUsableSpace()) >> 20;
         }
 
+        Path ballast() {
+            return volume.point().resolve("ballast");
+        }
+
         void addBallast(long megabytes) throws IOException {
             byte[] megabyte = new byte[1 << 20];
             for (long i = 0; i < megabytes; i++) {
                 Files.write(
-                        volume.point().resolve("ballast"),
+                        ballast(),
                         megabyte,
                         StandardOpenOption.CREATE,
                         StandardOpenOption.APPEND);
@@ -137,6 +142,15 @@ final class VolumeRecoveryScenario implements AutoCloseable {
         for (Machine machine : machines) {
             fillUp(machine);
         }
+        requireTooSmallForPlainHistory(compressed);
+        requireTooSmallForPlainHistory(cold);
+    }
+
+    private void requireTooSmallForPlainHistory(Machine machine) throws IOException {
+        long takenBytes = Files.size(machine.ballast()) + BulkWriteRule.RESERVED_BYTES;
+        long usableMegabytes = VOLUME_MEGABYTES - (takenBytes >> 20);
+        run.log("%s can store %d MB", machine.node, usableMegabytes);
+        require(usableMegabytes < HISTORY_MEGABYTES, "the plain history fits on %s", machine.node);
     }
 
     private static void fillUp(Machine machine) throws IOException {

@@ -1,0 +1,19 @@
+package io.sierra.crash;
+
+import io.sierra.testing.TestScale;
+
+/**
+ * The size of a scenario. The system tier runs a sample, with less data and a lighter load. {@code
+ * bin/crash-test} and exhaustive JUnit runs use the full size.
+ */
+final class ScenarioScale {
+    private ScenarioScale() {}
+
+    static boolean isSample() {
+        return Boolean.getBoolean(ServerProcess.SHORT_RUN) && !TestScale.isExhaustive();
+    }
+
+    static int choose(int sample, int full) {
+        return isSample() ? sample : full;
+    }
+}
