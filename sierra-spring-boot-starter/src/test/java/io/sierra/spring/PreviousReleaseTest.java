@@ -22,6 +22,8 @@ class PreviousReleaseTest {
             Set.of(
                     "JpaFaultsTest", // slow; the client's JdbcFaultsTest injects the same faults
                     "ServiceConnectionTest"); // builds a container image
+    private static final Set<String> READ_RELEASED_FILES =
+            Set.of("SpringManualTest", "ActuatorTest");
 
     @Test
     void releasedTests_pass_exceptForIntendedDifferences(@TempDir Path checkout) throws Exception {
@@ -31,6 +33,6 @@ class PreviousReleaseTest {
         FileSystemUtils.copyRecursively(
                 new ClassPathResource("samples").getFilePath(), suite.classes().resolve("samples"));
 
-        suite.run(SOURCES, EXCLUDED);
+        suite.run(SOURCES, EXCLUDED, READ_RELEASED_FILES);
     }
 }

@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.platform.engine.DiscoverySelector;
 import org.junit.platform.engine.FilterResult;
 import org.junit.platform.engine.TestExecutionResult;
@@ -30,6 +32,9 @@ import org.junit.platform.launcher.core.LauncherFactory;
  * the intended differences.
  */
 final class PreviousReleaseRunner implements TestExecutionListener {
+    /** System property that limits the run to these comma-separated class and method names. */
+    static final String SELECTED = "sierra.selectedTests";
+
     private final Set<String> intended = new TreeSet<>();
     private final Set<String> failedOrSkipped = new HashSet<>();
     private final List<String> problems = new ArrayList<>();
@@ -58,21 +63,34 @@ final class PreviousReleaseRunner implements TestExecutionListener {
                 .setUncaughtExceptionHandler((thread, e) -> e.printStackTrace(console));
         PreviousReleaseRunner runner =
                 new PreviousReleaseRunner(Files.readString(Path.of(arguments[1])));
+        String selected = System.getProperty(SELECTED);
         List<String> problems =
                 runner.run(
                         selectClasspathRoots(Set.of(Path.of(arguments[0]))),
+                        selected == null ? name -> true : List.of(selected.split(",", -1))::contains,
                         List.of(arguments).subList(2, arguments.length));
         problems.forEach(console::println);
         console.printf("%d tests passed. Intended differences: %s%n", runner.passed, arguments[1]);
         System.exit(problems.isEmpty() ? 0 : 1);
     }
 
-    /** Runs the tests, and returns the unlisted failures and the stale entries. */
-    List<String> run(List<? extends DiscoverySelector> tests, List<String> excluded) {
+    /**
+     * Runs the selected tests and the intended differences, and returns the unlisted failures and
+     * the stale entries.
+     *
+     * @param isSelected tests the simple name of a class or a method
+     */
+    List<String> run(
+            List<? extends DiscoverySelector> tests,
+            Predicate<String> isSelected,
+            List<String> excluded) {
+        Predicate<String> isNeeded =
+                name -> intended.contains(name) || Stream.of(name.split("#", 2)).anyMatch(isSelected);
+        Predicate<String> isOmitted = isNeeded.negate().or(excluded::contains);
         PostDiscoveryFilter filter =
                 test ->
                         FilterResult.includedIf(
-                                nameOf(test.getSource()).filter(excluded::contains).isEmpty());
+                                nameOf(test.getSource()).filter(isOmitted).isEmpty());
         LauncherFactory.create()
                 .execute(
                         LauncherDiscoveryRequestBuilder.request()

@@ -11,12 +11,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
  * Takes the previous release's tests of the current module from the git history, and compiles and
  * runs them against the current build. Omits the sources that use an internal package.
+ *
+ * <p>Only an exhaustive run repeats the tests that are unchanged in the current sources.
  */
 public final class PreviousReleaseSuite {
     /** The commit of release 0.8.0. */
@@ -55,8 +58,9 @@ public final class PreviousReleaseSuite {
      *
      * @param sources source files and directories, relative to the module
      * @param excluded the tests to omit, as {@code Class}, {@code Class#method} or a directory name
+     * @param alwaysRun classes that run even if unchanged, because they read files of the release
      */
-    public void run(List<String> sources, Set<String> excluded)
+    public void run(List<String> sources, Set<String> excluded, Set<String> alwaysRun)
             throws IOException, InterruptedException {
         String classes = Files.createDirectories(classes()).toString();
         List<String> entries = new ArrayList<>(List.of(classes, "src/test/resources"));
@@ -69,32 +73,58 @@ public final class PreviousReleaseSuite {
         List<String> javac =
                 new ArrayList<>(List.of(ChildJvm.JAVA + "c", "-J" + ChildJvm.QUICK_START));
         javac.addAll(List.of("-proc:none", "-parameters", "-cp", classPath, "-d", classes));
+        List<Path> files = new ArrayList<>();
         for (String source : sources) {
-            javac.addAll(sourceFiles(oldModule.resolve(source), excluded));
+            files.addAll(sourceFiles(oldModule.resolve(source), excluded));
         }
+        files.forEach(file -> javac.add(file.toString()));
         execute(oldModule, javac);
 
         List<String> java = new ArrayList<>(List.of(ChildJvm.JAVA));
         java.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
         java.addAll(List.of("-Dsierra.passwordIterations=1000", "-Dsierra.countWaitMillis=5000"));
         java.add("-Dsierra.pendingSealLimit=256");
+        if (!TestScale.isExhaustive()) {
+            // Some tests run the Java programs among their resources.
+            files.addAll(sourceFiles(oldModule.resolve("src/test/resources"), excluded));
+            Set<String> selected = new TreeSet<>(changedTests(files));
+            selected.addAll(alwaysRun);
+            System.out.println("Selected: " + selected);
+            java.add("-D" + PreviousReleaseRunner.SELECTED + "=" + String.join(",", selected));
+        }
         java.addAll(List.of("-cp", classPath, PreviousReleaseRunner.class.getName()));
         java.addAll(List.of(classes, DIFFERENCES.toString()));
         java.addAll(excluded);
         execute(oldModule, java);
     }
 
-    private static List<String> sourceFiles(Path root, Set<String> excluded) throws IOException {
-        List<String> selected = new ArrayList<>();
+    private Set<String> changedTests(List<Path> releasedFiles) throws IOException {
+        ChangedTestFinder finder = new ChangedTestFinder();
+        for (Path released : releasedFiles) {
+            Path current = MODULE.resolve(oldModule.relativize(released));
+            finder.compare(
+                    classNameOf(released),
+                    Files.readString(released),
+                    Files.exists(current) ? Files.readString(current) : "");
+        }
+        return finder.changedNames();
+    }
+
+    private static String classNameOf(Path source) {
+        return source.getFileName().toString().replace(".java", "");
+    }
+
+    private static List<Path> sourceFiles(Path root, Set<String> excluded) throws IOException {
+        List<Path> selected = new ArrayList<>();
         try (Stream<Path> files = Files.walk(root)) {
             for (Path file : files.filter(path -> path.toString().endsWith(".java")).toList()) {
-                String name = file.getFileName().toString().replace(".java", "");
+                String name = classNameOf(file);
                 String directory = file.getName(file.getNameCount() - 2).toString();
                 if (!ALWAYS_EXCLUDED.contains(name)
                         && !excluded.contains(name)
                         && !excluded.contains(directory)
                         && !USES_INTERNALS.matcher(Files.readString(file)).find()) {
-                    selected.add(file.toString());
+                    selected.add(file);
                 }
             }
         }

@@ -54,8 +54,20 @@ final class PreviousReleaseRunnerTest {
         assertThat(run(LISTED, "Example#passes")).containsExactly("No test passed.");
     }
 
+    @Test
+    void selection_runsNamedClassesAndMethods_andListedTests() {
+        assertThat(runSelected("", "passes")).isEmpty();
+        assertThat(runSelected(LISTED, "passes")).isEmpty();
+        assertThat(runSelected("", "Example")).singleElement().asString().contains("Example#fails");
+    }
+
+    private static List<String> runSelected(String differences, String name) {
+        return new PreviousReleaseRunner(differences)
+                .run(List.of(selectClass(Example.class)), name::equals, List.of());
+    }
+
     private static List<String> run(String differences, String... excluded) {
         return new PreviousReleaseRunner(differences)
-                .run(List.of(selectClass(Example.class)), List.of(excluded));
+                .run(List.of(selectClass(Example.class)), name -> true, List.of(excluded));
     }
 }

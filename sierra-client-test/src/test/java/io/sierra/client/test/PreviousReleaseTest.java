@@ -27,6 +27,6 @@ class PreviousReleaseTest {
 
     @Test
     void releasedTests_pass_exceptForIntendedDifferences(@TempDir Path checkout) throws Exception {
-        new PreviousReleaseSuite(checkout).run(SOURCES, EXCLUDED);
+        new PreviousReleaseSuite(checkout).run(SOURCES, EXCLUDED, Set.of("ClientManualTest"));
     }
 }
