@@ -54,7 +54,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests SQL projections. */
 @ParameterizedClass(name = "{0}")
-@MethodSource("io.sierra.client.test.TestDatabases#kinds")
+@MethodSource("io.sierra.client.test.TestDatabases#sampledKinds")
 @ScaledTest
 @IntegrationTest
 @ExtendWith(SimulatedClock.class)

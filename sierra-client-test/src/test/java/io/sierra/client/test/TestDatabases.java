@@ -45,6 +45,20 @@ public final class TestDatabases {
         return chosen == null ? Stream.of("PostgreSQL", "MariaDB") : Stream.of(chosen);
     }
 
+    /** Like {@link #kinds}, but for a slow test: one kind, unless the run is exhaustive. */
+    public static Stream<String> sampledKinds() {
+        return sample(kinds());
+    }
+
+    /** Like {@link #servers}, but for a slow test: one server, unless the run is exhaustive. */
+    public static Stream<String> sampledServers() {
+        return sample(servers());
+    }
+
+    private static Stream<String> sample(Stream<String> kinds) {
+        return TestScale.isExhaustive() ? kinds : kinds.limit(1);
+    }
+
     /** Opens an empty database, or skips the test if the server is not installed. */
     public static DataSource open(String kind) throws IOException, SQLException {
         return switch (kind) {

@@ -21,7 +21,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -321,7 +321,7 @@ class TestStoreTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    @ScaledTest
+    @SampledTest
     void randomOperations_matchRealServer(long seed) {
         Random random = new Random(seed);
         for (int i = 0; i < OPERATIONS; i++) {

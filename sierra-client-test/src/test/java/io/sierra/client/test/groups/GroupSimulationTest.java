@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.storage.SimulationRun;
 import io.sierra.storage.SimulationTrace;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.LongRunningTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import io.sierra.testing.SystemTest;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,15 +17,21 @@ import org.junit.jupiter.api.Test;
 @IntegrationTest
 class GroupSimulationTest {
     @Test
-    @ScaledTest
+    @SampledTest
     void fixedSeeds_pass() {
         assertPasses(RandomTestSeeds.from(0, 10, 100));
     }
 
     @Test
     @SystemTest
-    void largeStateAndWholeDay_pass() {
-        assertPasses(LongStream.of(Setup.LARGE_STATE_SEED, Setup.DAY_SEED));
+    void largeStateAndIdleHours_pass() {
+        assertPasses(LongStream.of(Setup.LARGE_STATE_SEED, Setup.HOURS_SEED));
+    }
+
+    @Test
+    @LongRunningTest
+    void wholeDay_passes() {
+        assertPasses(LongStream.of(Setup.DAY_SEED));
     }
 
     @Test

@@ -6,7 +6,7 @@ import io.sierra.storage.SimulationRun;
 import io.sierra.storage.SimulationTrace;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
-import io.sierra.testing.ScaledTest;
+import io.sierra.testing.SampledTest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 @IntegrationTest
 class ProcessorSimulationTest {
     @Test
-    @ScaledTest
+    @SampledTest
     void fixedSeeds_pass() {
         SimulationRun.assertPasses(
                 ProcessorSimulationMain.OPTION,
