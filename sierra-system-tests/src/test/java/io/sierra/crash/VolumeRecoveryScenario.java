@@ -70,10 +70,7 @@ final class VolumeRecoveryScenario implements AutoCloseable {
             byte[] megabyte = new byte[1 << 20];
             for (long i = 0; i < megabytes; i++) {
                 Files.write(
-                        ballast(),
-                        megabyte,
-                        StandardOpenOption.CREATE,
-                        StandardOpenOption.APPEND);
+                        ballast(), megabyte, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
             }
         }
     }

@@ -67,7 +67,9 @@ final class PreviousReleaseRunner implements TestExecutionListener {
         List<String> problems =
                 runner.run(
                         selectClasspathRoots(Set.of(Path.of(arguments[0]))),
-                        selected == null ? name -> true : List.of(selected.split(",", -1))::contains,
+                        selected == null
+                                ? name -> true
+                                : List.of(selected.split(",", -1))::contains,
                         List.of(arguments).subList(2, arguments.length));
         problems.forEach(console::println);
         console.printf("%d tests passed. Intended differences: %s%n", runner.passed, arguments[1]);
@@ -85,7 +87,9 @@ final class PreviousReleaseRunner implements TestExecutionListener {
             Predicate<String> isSelected,
             List<String> excluded) {
         Predicate<String> isNeeded =
-                name -> intended.contains(name) || Stream.of(name.split("#", 2)).anyMatch(isSelected);
+                name ->
+                        intended.contains(name)
+                                || Stream.of(name.split("#", 2)).anyMatch(isSelected);
         Predicate<String> isOmitted = isNeeded.negate().or(excluded::contains);
         PostDiscoveryFilter filter =
                 test ->
