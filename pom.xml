@@ -37,7 +37,7 @@
     <module>sierra-client</module>
     <module>sierra-storage</module>
     <module>sierra-cluster</module>
-        <module>sierra-server-common</module>
+    <module>sierra-server-common</module>
     <module>sierra-groups</module>
     <module>sierra-tools</module>
     <module>sierra-server</module>
@@ -110,7 +110,7 @@
     <tests.fullScale>false</tests.fullScale>
     <tests.exhaustive>false</tests.exhaustive>
     <tests.system.excluded>true</tests.system.excluded>
-    <!-- Hundreds of tests log in. The server's system tests hash passwords at the production cost. -->
+    <!-- Hundreds of tests log in. Exhaustive runs hash passwords at the production cost. -->
     <tests.passwordIterations>1000</tests.passwordIterations>
     <!-- Unwritten indexes at which appends get MAILBOXFULL. Empty for the production limit. -->
     <tests.pendingSealLimit>256</tests.pendingSealLimit>
@@ -162,7 +162,7 @@
         <artifactId>sierra-cluster</artifactId>
         <version>${project.version}</version>
       </dependency>
-            <dependency>
+      <dependency>
         <groupId>io.sierra</groupId>
         <artifactId>sierra-server-common</artifactId>
         <version>${project.version}</version>
@@ -196,7 +196,6 @@
         <artifactId>sierra-server</artifactId>
         <version>${project.version}</version>
       </dependency>
-
       <dependency>
         <groupId>io.sierra</groupId>
         <artifactId>sierra-test-support</artifactId>

@@ -5,7 +5,7 @@
 
 # shellcheck source=/dev/null
 . bin/find-jdk.sh
-find_jdk javac
+root=$PWD find_jdk javac
 export CGO_CFLAGS=-O0 # the Go example compiles SQLite
 
 tools=$(mktemp -d)
@@ -75,6 +75,10 @@ install_seaweedfs() {
   has_command weed || micromamba create --yes --prefix "$tools/seaweedfs" --channel conda-forge seaweedfs
 }
 
+install_kafka() {
+  sierra-system-tests/kafka/run install
+}
+
 install_mysql() {
   micromamba create --yes --prefix "$tools/mysql" --channel conda-forge mysql-server
 }
@@ -133,5 +137,5 @@ use_installed_programs() {
     . "$tools/podman/env"
     in_background podman podman system service --time=0 "$DOCKER_HOST"
   fi
-  sierra-system-tests/kafka/run install # uses Maven, so it must not run during the tests
+  install kafka # uses Maven, so it must not run during the tests
 }

@@ -114,7 +114,7 @@
           <artifactId>sierra-storage</artifactId>
           <scope>runtime</scope>
         </dependency>
-                <dependency>
+        <dependency>
           <groupId>io.sierra</groupId>
           <artifactId>sierra-cluster</artifactId>
           <scope>runtime</scope>
@@ -134,7 +134,6 @@
           <artifactId>sierra-tools</artifactId>
           <scope>runtime</scope>
         </dependency>
-
       </dependencies>
       <build>
         <plugins>

@@ -91,7 +91,7 @@
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
-                <dependency>
+        <dependency>
           <groupId>io.sierra</groupId>
           <artifactId>sierra-server-common</artifactId>
           <type>test-jar</type>
@@ -101,7 +101,6 @@
           <artifactId>sierra-storage</artifactId>
           <type>test-jar</type>
         </dependency>
-
         <dependency>
           <groupId>tools.jackson.core</groupId>
           <artifactId>jackson-databind</artifactId>

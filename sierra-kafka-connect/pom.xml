@@ -105,7 +105,7 @@
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
-                <dependency>
+        <dependency>
           <groupId>io.sierra</groupId>
           <artifactId>sierra-server-common</artifactId>
           <type>test-jar</type>
@@ -115,7 +115,6 @@
           <artifactId>sierra-storage</artifactId>
           <type>test-jar</type>
         </dependency>
-
       </dependencies>
     </profile>
   </profiles>

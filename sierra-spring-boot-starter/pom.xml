@@ -151,7 +151,7 @@
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
-                <dependency>
+        <dependency>
           <!-- For the faults of connections; the server itself is not needed. -->
           <groupId>io.sierra</groupId>
           <artifactId>sierra-server</artifactId>
@@ -176,7 +176,6 @@
             </exclusion>
           </exclusions>
         </dependency>
-
         <dependency>
           <groupId>org.springframework.boot</groupId>
           <artifactId>spring-boot-starter-webmvc-test</artifactId>

@@ -47,16 +47,7 @@ public final class TestDatabases {
 
     /** Like {@link #kinds}, but for a slow test: one kind, unless the run is exhaustive. */
     public static Stream<String> sampledKinds() {
-        return sample(kinds());
-    }
-
-    /** Like {@link #servers}, but for a slow test: one server, unless the run is exhaustive. */
-    public static Stream<String> sampledServers() {
-        return sample(servers());
-    }
-
-    private static Stream<String> sample(Stream<String> kinds) {
-        return TestScale.isExhaustive() ? kinds : kinds.limit(1);
+        return TestScale.sampled(kinds().limit(1), kinds());
     }
 
     /** Opens an empty database, or skips the test if the server is not installed. */

@@ -88,6 +88,16 @@ final class ClusterStoreSimulationTest {
                 RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS, 1, 3));
     }
 
+    @Test
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    @SystemTest
+    void withoutCompression_emptiedNodesInstallIntactClones() {
+        SimulationRun.assertPasses(
+                ClusterSimulationMain.CLONE,
+                ClusterStoreSimulation::tellClones,
+                RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS + 1, 1));
+    }
+
     private static void simulate(LongStream seeds) {
         SimulationRun.assertPasses(
                 ClusterSimulationMain.CLUSTER, ClusterStoreSimulation::tell, seeds);

@@ -28,7 +28,7 @@ import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 
 /** Runs the database fault tests with Spring transactions and a JPA handler. */
 @ParameterizedClass(name = "{0}")
-@MethodSource("io.sierra.client.test.TestDatabases#sampledServers")
+@MethodSource("io.sierra.client.test.TestDatabases#servers")
 @SystemTest
 class JpaFaultsTest extends AbstractDatabaseFaultsTest {
     private static final ThreadLocal<EntityManager> ENTITIES = new ThreadLocal<>();
