@@ -3,7 +3,7 @@ package io.sierra.dist;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.testing.ChildJvm;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SystemTest;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs an application with {@code module-info.java}, with the released jars on the module path. */
-@IntegrationTest
+@SystemTest
 class ModularApplicationTest {
     private static final String MAIN_CLASS =
             """

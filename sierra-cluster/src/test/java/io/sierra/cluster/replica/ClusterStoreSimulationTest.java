@@ -80,22 +80,14 @@ final class ClusterStoreSimulationTest {
 
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    @SampledTest
-    void underRandomFaults_emptiedNodesInstallIntactClones() {
-        SimulationRun.assertPasses(
-                ClusterSimulationMain.CLONE,
-                ClusterStoreSimulation::tellClones,
-                RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS, 1, 3));
-    }
-
-    @Test
-    @Timeout(value = 10, unit = TimeUnit.MINUTES)
     @SystemTest
-    void withoutCompression_emptiedNodesInstallIntactClones() {
+    void underRandomFaults_emptiedNodesInstallIntactClones() {
+        // The first seed compresses segments, and the second seed does not.
+        int seeds = TestScale.sampled(2, 3);
         SimulationRun.assertPasses(
                 ClusterSimulationMain.CLONE,
                 ClusterStoreSimulation::tellClones,
-                RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS + 1, 1));
+                RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS, seeds));
     }
 
     private static void simulate(LongStream seeds) {
