@@ -154,19 +154,6 @@
         <dependency>
           <!-- For the faults of connections; the server itself is not needed. -->
           <groupId>io.sierra</groupId>
-          <artifactId>sierra-server</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-          <scope>test</scope>
-          <exclusions>
-            <exclusion>
-              <groupId>*</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-        <dependency>
-          <groupId>io.sierra</groupId>
           <artifactId>sierra-server-common</artifactId>
           <type>test-jar</type>
           <exclusions>
