@@ -28,6 +28,11 @@ make_class_archive() {
   rm -rf "$training"
 }
 
+# is_class_archive_current JAR ARCHIVE succeeds if the archive exists, and neither the jar nor a library is newer.
+is_class_archive_current() {
+  [ -f "$2" ] && [ -z "$(find "$1" "${1%/*}/lib" -name '*.jar' -newer "$2" 2>/dev/null | head -n 1)" ]
+}
+
 # make_base_archive JAVA_HOME writes the archive of the JVM's own classes, on which the other one builds. The
 # Java in a release comes without it, since it is never the same twice. ZGC takes one without compressed pointers.
 make_base_archive() {

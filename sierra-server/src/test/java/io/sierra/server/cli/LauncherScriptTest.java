@@ -245,6 +245,21 @@ final class LauncherScriptTest {
         assertThat(run(project.resolve("bin/sierradb")).out).doesNotContain("SharedArchiveFile");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"sierra-server.jar", "lib/sierra-groups.jar"})
+    void cdsArchiveOlderThanAJar_isDiscarded(String name) throws Exception {
+        build();
+        Files.writeString(archive(), "classes");
+        Files.createDirectories(jar.resolveSibling("lib"));
+        Path changed = Files.writeString(jar.resolveSibling(name), "");
+        Files.setLastModifiedTime(changed, FileTime.from(Instant.now().plusSeconds(60)));
+
+        String command = run(project.resolve("bin/sierradb"), "--version").out;
+
+        assertThat(command).contains("cli.Main").doesNotContain("SharedArchiveFile");
+        assertThat(archive()).isEmptyFile();
+    }
+
     @Test
     void versionFlag_waitsForCdsArchive() throws Exception {
         build();

@@ -24,9 +24,8 @@ final class ServerJvmOptions {
     /** Takes the arguments of {@code make_class_archive}, and keeps an archive that is current. */
     private static final String UPDATE_ARCHIVE =
             """
-            [ -f "$4" ] && [ -z "$(find "$3" "${3%/*}/lib" -name '*.jar' -newer "$4")" ] && exit
             . ../bin/class-archive.sh
-            make_class_archive "$@"
+            is_class_archive_current "$3" "$4" || make_class_archive "$@"
             """;
 
     private ServerJvmOptions() {}
