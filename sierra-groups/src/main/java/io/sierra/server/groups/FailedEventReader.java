@@ -73,7 +73,10 @@ final class FailedEventReader {
                 contentsOf(partitionId, stream.sequence(), reason));
     }
 
-    /** Checks the record, because a restore or a recovery may have reused its sequence. */
+    /**
+     * Returns the reason that is stored at a sequence, or null. A restore or a recovery may have
+     * reused that sequence, so the record must name this stream and version.
+     */
     private @Nullable String reasonOf(int partitionId, FailedStream stream, long sequence) {
         if (sequence >= reader.watermark(partitionId)) {
             return null;

@@ -116,7 +116,10 @@ final class GroupLoader {
                 : withChanges(known, last);
     }
 
-    /** Reads a record as release 0.6.0 does; returns null if the record is no valid state. */
+    /**
+     * Parses a record as a complete state, which is the only form that release 0.6.0 reads. Returns
+     * null if the record is not a valid state, or has the wrong number of partitions.
+     */
     private static @Nullable StoredGroup completeIn(Entry entry, int partitions) {
         try {
             GroupState state =

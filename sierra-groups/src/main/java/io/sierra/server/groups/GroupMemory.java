@@ -32,8 +32,9 @@ final class GroupMemory {
     private static final int BUDGET_BYTES_PER_STREAM = 4 * FailedStream.HEAP_BYTES;
 
     /**
-     * The least room above the limit for the rejections of events in flight. It is small, so that
-     * an older node can still load the group's state.
+     * The least room above the limit for the rejections of events in flight. This minimum matters
+     * only for a low limit, such as the 100 streams of a cluster with an older node. The group then
+     * stores at most 500 streams, which the older node can still load.
      */
     private static final int MIN_HEADROOM_STREAMS = 400;
 

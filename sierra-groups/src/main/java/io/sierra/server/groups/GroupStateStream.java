@@ -271,7 +271,11 @@ final class GroupStateStream {
         });
     }
 
-    /** Stores a small group as a complete state, so that a downgrade finds its latest progress. */
+    /**
+     * Stores the group as one complete state, if it is stored as changes and fits into one record.
+     * An older release reads only complete states, so after a downgrade it would otherwise miss the
+     * latest progress.
+     */
     void consolidate() throws GroupException, IOException {
         update(() -> {
             GroupState state = stored.state();

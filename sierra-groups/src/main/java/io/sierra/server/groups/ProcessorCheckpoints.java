@@ -127,7 +127,8 @@ record ProcessorCheckpoints(Node node, ListedStream stream) {
             return null;
         }
         Properties state = last.state;
-        // A reset with a new revision of the selections makes running instances reload the state.
+        // Records the rewind as a reset, and gives the selections a new revision. Running instances
+        // of the processor then reload the state.
         state.setProperty(RESET, state.getProperty(RESET, "") + revision + ";");
         state.computeIfPresent(
                 SELECTIONS, (_, text) -> text.toString().replaceFirst("^.+", revision));

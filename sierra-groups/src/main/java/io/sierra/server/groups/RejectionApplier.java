@@ -28,10 +28,15 @@ final class RejectionApplier {
 
     /** How the rejecting member relates to the group. */
     enum Sender {
-        /** Owns the partitions and stays, so the member keeps its other events in flight. */
+        /**
+         * The member owns the partitions and stays in the group. Its other events remain in flight.
+         */
         OWNER,
 
-        /** Is replaced by the request, which restarts the readers of the partitions. */
+        /**
+         * The request replaces the member with a new member. The readers of its partitions
+         * therefore restart.
+         */
         REJOINING,
 
         /** Like {@link #REJOINING}, but the group has already recorded the member's departure. */
@@ -80,7 +85,8 @@ final class RejectionApplier {
     private void park(Unacknowledged.Event event) {
         PartitionState partition = states.get(event.partitionId());
         FailedStream stream = partition.failed().find(event.stream());
-        // Another rejection of the request may have voided the partition's changes.
+        // Another rejection in the same request may have restored the partition's earlier state.
+        // The stream is then missing or unchanged, and must not be parked.
         FailedStream previous =
                 before.partitions().get(event.partitionId()).failed().find(event.stream());
         if (stream != null && !stream.equals(previous)) {
@@ -104,7 +110,9 @@ final class RejectionApplier {
         FailedStream previous = old.failed().find(event.stream());
         FailedStream next;
         if (!old.isOpen(event.stream(), event.sequence())) {
-            // The member has skipped the stream's later events, which must not count as handled.
+            // The event was already acknowledged, so the rejection has no effect. The member has
+            // still skipped the stream's later events, which must not count as handled. A new epoch
+            // voids their acknowledgement.
             if (previous == null) {
                 return old.restarted();
             }
@@ -153,7 +161,10 @@ final class RejectionApplier {
                         partition.failed()));
     }
 
-    /** Leaves an event as it was before its delivery, so a retry stays a retry. */
+    /**
+     * Returns the stream of a released event. A release does not count as a delivery. If the stream
+     * had already failed, it keeps its state, so a released retry is still a retry.
+     */
     private FailedStream released(Unacknowledged.Event event, PartitionState old, Sender sender) {
         FailedStream previous = old.failed().find(event.stream());
         if (previous != null) {

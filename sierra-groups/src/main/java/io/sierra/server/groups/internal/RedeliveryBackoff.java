@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Delays the next delivery of an event that has failed. The delay doubles with each failure, up to
- * 16 times the first delay.
+ * 16 times the first delay. The last delivery can wait longer: a rejected event waits 10 minutes by
+ * default.
  *
  * <p>After a rejection, normally only the event's stream waits. After a crash on a new event, the
  * whole member waits. If an outage makes the handler crash on every event, the member thus uses up

@@ -60,7 +60,8 @@ public final class BucketLister {
         HealableBucket open = requireSteady();
         int last = open.openSegment().number();
         Map<String, Long> versions = versions(last, id);
-        // Read after the other files, so that no index or compaction refers to a later frame.
+        // The end of the open segment is read after the other files have been listed. In the other
+        // order, a listed file could refer to a frame beyond the end that the receiver copies.
         OpenSegment end = open.openSegment();
         List<ImageFile> files = describe(versions, end);
         BucketImage image = new BucketImage(id, open, files, store.healer());

@@ -84,7 +84,8 @@ public final class ReceivedBucket {
                 delete(name);
             }
         }
-        // Recovery takes even an empty directory as evidence that a segment has existed.
+        // Empty directories are deleted too. Recovery would take such a directory as evidence that
+        // a segment has existed, and is now missing.
         Set<String> keptDirectories =
                 keptNames.stream().map(DevicePath::parent).collect(Collectors.toSet());
         for (String name : tree.numberedDirectories()) {
@@ -132,7 +133,8 @@ public final class ReceivedBucket {
     public @Nullable String accept(ImageFile file, long dataEnd) throws IOException {
         String path = file.pathIn(bucketId);
         if (file.isOpenSegment()) {
-            // Recovery treats a segment that ends directly after an entry as truncated.
+            // Appends zeros after the last frame. Without them, recovery would treat the segment as
+            // truncated.
             try (DeviceFile segment = device.open(path)) {
                 segment.setSize(dataEnd + FrameEncoder.lengthOfEmpty());
                 segment.sync();

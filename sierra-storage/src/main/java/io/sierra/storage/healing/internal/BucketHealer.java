@@ -168,7 +168,8 @@ final class BucketHealer {
             if (damage == null || failures == handledFailureCounts.getOrDefault(id, 0)) {
                 continue;
             }
-            // Even if the partition cannot return, an intact sealed segment lets a repair succeed.
+            // A corrupt sealed segment is healed even if the partition itself cannot come back
+            // online. With that segment intact, an operator's repair can succeed.
             int named = SegmentId.numberInText(damage);
             if (named >= 0 && named < open) {
                 tasks.confirm(named, List.of(id), damage);
@@ -331,7 +332,8 @@ final class BucketHealer {
                         task.fetchedEntries);
             }
         }
-        // The reopened index no longer knows which merged indexes are stale.
+        // After the reopening, the index no longer knows which merged indexes are stale. The
+        // unfinished tasks therefore go back one stage, and heal their indexes again.
         tasks.all().stream()
                 .filter(task -> task.stage == Stage.INDEX_HEALED)
                 .forEach(task -> task.advanceTo(Stage.FILE_HEALED));

@@ -32,7 +32,11 @@ final class ChainFragment {
                 /* damaged= */ false);
     }
 
-    /** Ignores the terms, because the position before an entry has only an upper bound. */
+    /**
+     * Returns true if two positions are the same point of a log. The terms are not compared: an
+     * entry does not record the term of its predecessor, so the position before an entry has only
+     * an upper bound for that term.
+     */
     static boolean isSame(Position one, Position other) {
         return one.lastLogIndex() == other.lastLogIndex()
                 && one.digest() == other.digest()

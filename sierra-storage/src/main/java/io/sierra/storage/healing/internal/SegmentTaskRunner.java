@@ -30,7 +30,8 @@ final class SegmentTaskRunner {
     private final int rewritesOfNode;
 
     /**
-     * True if startup has found the open segment corrupt, so that sealing it would lose log ends.
+     * True if the open segment is patched instead of being sealed first. This is the case if
+     * startup has found the segment corrupt, because sealing would then lose the ends of its logs.
      */
     private final boolean patchesOpenSegment;
 

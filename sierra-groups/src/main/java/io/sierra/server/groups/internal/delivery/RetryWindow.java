@@ -4,9 +4,12 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Decides how many failed events one member retries at a time. The window starts at one event, and
- * is never more than twice the previous batch. While new events wait, a failure at least halves the
- * window. For example, successful batches grow to 1, 2, 4 and 8 retries. If only three of those 8
- * succeed, the next batch has 3. Not thread-safe.
+ * is never more than twice the previous batch. For example, successful batches grow to 1, 2, 4 and
+ * 8 retries. Not thread-safe.
+ *
+ * <p>While new events wait, a failure shrinks the window to half its size or to the number of
+ * successes, whichever is less, but not below one. If three of 8 retries succeed, the next batch
+ * has 3. If seven succeed, it has 4.
  */
 public final class RetryWindow {
     /**
