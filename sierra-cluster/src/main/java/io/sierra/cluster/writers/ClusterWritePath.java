@@ -149,13 +149,13 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         known.useClock(runtime.nanoClock());
         this.onBatch = onBatch;
 
-        // Replication and appends
+        // Clones, replication and appends
         this.cloning = newCloneService(device, context, cloneOptions);
         this.visibility = newVisibilityWaiter();
         this.replicas = newReplicas(context, node.writerThreads(), deadlineOptions.clock());
         this.router = newRouter(replicas, visibility);
 
-        // Consistent reads
+        // Consistent reads, and the erasure reports that need them
         this.readIndex = newReadIndexClient(replicas, visibility);
         this.snapshots = newSnapshotCoordinator(replicas, readIndex);
         this.erasures = newErasureReporter(readIndex, cloning);

@@ -226,10 +226,12 @@ public record FrontEndOptions(
                 DEFAULT_MEMBER_TIMEOUT_MILLIS);
     }
 
+    /** The socket on which clients connect, and its network threads. */
     @Internal
     public record Listener(
             InetSocketAddress address, int eventLoops, int maxConnections, int keepaliveSeconds) {}
 
+    /** How requests are parsed and validated. */
     @Internal
     public record RequestRules(
             DefaultProtocol defaultProtocol,
@@ -237,16 +239,20 @@ public record FrontEndOptions(
             RespLimits respLimits,
             Set<String> idsLikeOptions) {}
 
+    /** Memory limits. Reading pauses at {@code outputBytes}, and resumes at a quarter of that. */
     @Internal
     public record BufferLimits(
             int maxInFlight, long maxInFlightBytes, int outputBytes, long memoryBytes) {}
 
+    /** The reader threads, and the size and duration of one read. */
     @Internal
     public record ReadLimits(int threads, int pageBytes, int maxBlockMillis) {}
 
+    /** The threshold and the length of {@code SLOWLOG}. */
     @Internal
     public record SlowLogLimits(int slowerThanMicros, int length) {}
 
+    /** When a consumer group reassigns or parks a delivery. */
     @Internal
     public record GroupLimits(int memberTimeoutMillis, int maxDeliveries) {}
 
