@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Draws docs/internals/benchmarks.svg from the tables of docs/internals/benchmarks.md.
 
-Each row of rates becomes a bar: SierraDB's first column, divided by the fastest other store.
+Each row of rates becomes a bar: SierraDB's first column, divided by the fastest other database.
 """
 
 import math
@@ -24,7 +24,7 @@ class Bar(NamedTuple):
     label: str
     peer: str
     ratio: float
-    spread: float  # the sum of both stores' relative ranges
+    spread: float  # the sum of both databases' relative ranges
 
     @property
     def color(self) -> str:
@@ -62,7 +62,7 @@ def text(x: float, y: int, content: str, weight: str = "normal") -> str:
 def draw(bars: Sequence[Bar]) -> str:
     scale = MAX_BAR / max(abs(math.log(bar.ratio)) for bar in bars)
     y, section = LINE + 8, ""
-    title = "SierraDB's throughput, relative to the fastest other store (logarithmic scale; ties in gray)"
+    title = "SierraDB's throughput, relative to the fastest other database (logarithmic scale; ties in gray)"
     shapes = [text(16, y, title, "bold")]
     for bar in bars:
         if bar.section != section:
