@@ -104,7 +104,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <!-- An S3 server, for the tests of other modules. -->
+            <!-- An S3 server and filled stores, for the tests of other modules. -->
             <id>fixtures-for-tests</id>
             <goals>
               <goal>test-jar</goal>
