@@ -731,6 +731,22 @@
       </build>
     </profile>
     <profile>
+      <!-- The javac plugins of the profile lint, as dependencies that .ci/lint-java can copy. -->
+      <id>lint-plugins</id>
+      <dependencies>
+        <dependency>
+          <groupId>com.google.errorprone</groupId>
+          <artifactId>error_prone_core</artifactId>
+          <version>${error-prone.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>com.uber.nullaway</groupId>
+          <artifactId>nullaway</artifactId>
+          <version>${nullaway.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
       <!-- Huge pages reduce page faults. -Xlog hides the warning on kernels without huge pages. -->
       <id>linux</id>
       <activation>

@@ -10,6 +10,12 @@ create_maven_repository() ( # absolute path
   copy_libraries --link --target-directory "$1" 2>/dev/null || copy_libraries --remove-destination --target-directory "$1"
 )
 
+# Adds the libraries that Maven has downloaded to the user's repository, so that the next run need not download them.
+# Only a hard link appears atomically to a concurrent Maven, so a repository on another file system adds nothing.
+keep_downloaded_libraries() ( # absolute path
+  cd "$1" && copy_libraries --link --no-clobber --target-directory ~/.m2/repository 2>/dev/null || true
+)
+
 copy_libraries() { # options of cp
   find . -name 'sierra*' -prune -o \( -name '*.jar' -o -name '*.pom' \) -exec cp --parents "$@" {} +
 }
