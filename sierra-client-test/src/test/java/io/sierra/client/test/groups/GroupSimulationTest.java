@@ -22,6 +22,12 @@ class GroupSimulationTest {
         assertPasses(RandomTestSeeds.from(0, 10, 100));
     }
 
+    /** A partition moves while a member that holds a stream extends its page past the timeout. */
+    @Test
+    void acknowledgementAfterAnExtensionAndARebalance_keepsTheHolds() {
+        assertPasses(LongStream.of(1886359300483317967L));
+    }
+
     @Test
     @SystemTest
     void largeStateAndIdleHours_pass() {

@@ -162,6 +162,9 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         if (ack == null && heldSinceMillis(tracker.snapshot()) != NOT_HELD) {
             return false;
         }
+        // The acknowledgement ends an extension. Even a poll that needs a new member therefore
+        // counts as activity, or this member could time out before its successor takes the holds.
+        lastPollNanos = clock.nanoTime();
         hold(holds);
         if (ack != null && ack.cursor() == cursor) {
             boolean hasPage = tracker.snapshot().waiting() != null;
@@ -175,7 +178,6 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
                 return false;
             }
         }
-        lastPollNanos = clock.nanoTime();
         if (tracker.snapshot().waiting() != null) {
             return false;
         }
