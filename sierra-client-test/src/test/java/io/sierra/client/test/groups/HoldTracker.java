@@ -16,6 +16,9 @@ final class HoldTracker {
         final long handlerEndMillis;
         boolean isRunning = true;
 
+        /** True once a poll has named the hold. A release without HOLD would free the stream. */
+        boolean isSent;
+
         /** True if the group must have stored the hold, which then survives faults of nodes. */
         boolean isStored;
 
@@ -70,7 +73,8 @@ final class HoldTracker {
         List<Object> options = new ArrayList<>();
         holds.values().removeIf(hold -> !hold.isRunning && hold.event.isAcknowledged);
         for (Hold hold : holds.values()) {
-            hold.isRunning = System.currentTimeMillis() < hold.handlerEndMillis;
+            hold.isRunning = !hold.isSent || System.currentTimeMillis() < hold.handlerEndMillis;
+            hold.isSent = true;
             if (hold.isRunning) {
                 Collections.addAll(options, "HOLD", hold.event.partitionId, hold.event.stream);
             }
