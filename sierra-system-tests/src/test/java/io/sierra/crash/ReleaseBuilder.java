@@ -9,7 +9,7 @@ import java.nio.file.StandardCopyOption;
 final class ReleaseBuilder {
     /** Comma-separated commits of the earlier releases that support clusters. */
     static final String WITH_CLUSTERS =
-            "01e81964,f8244ad8,6e0bf516,44fe331c,6a71eeaf,188c6f6a,a6881184,07b8c5e7";
+            "01e81964,f8244ad8,6e0bf516,44fe331c,6a71eeaf,188c6f6a,a6881184,07b8c5e7,caefe3fc";
 
     private static final String JAR = "sierra-server/target/sierra-server.jar";
 

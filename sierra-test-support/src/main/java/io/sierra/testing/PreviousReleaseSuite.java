@@ -22,8 +22,8 @@ import java.util.stream.Stream;
  * <p>Only an exhaustive run repeats the tests that are unchanged in the current sources.
  */
 public final class PreviousReleaseSuite {
-    /** The commit of release 0.8.0. */
-    private static final String RELEASE = "07b8c5e7";
+    /** The commit of release 0.9.0. */
+    private static final String RELEASE = "caefe3fc";
 
     private static final Pattern USES_INTERNALS =
             Pattern.compile("io\\.sierra\\.[a-z.]*\\binternal\\b");
