@@ -50,7 +50,7 @@ def p99_micros(options: argparse.Namespace, action: Callable[[], object], period
     flags = f"--port {options.port} --rate {options.rate} --seconds {options.seconds} --streams {STREAMS}".split()
     with ThreadPoolExecutor() as pool:
         load = pool.submit(
-            run, *java, "-cp", LOAD_JAR, "io.sierra.bench.load.LoadMain", "latency", "--subscribers=0", *flags
+            run, *java, "-cp", LOAD_JAR, "io.sierra.bench.load.LoadMain", "latency", *flags
         )
         while True:
             try:

@@ -121,34 +121,6 @@ stop() { # signal; TERM if not given
   wait "$server" 2>/dev/null || true
 }
 
-info() { # field
-  redis-cli -p "$sierra_port" INFO everything | tr -d '\r' | sed -n "s/^$1://p"
-}
-
-# Makes load usable.
-build_load() {
-  "$root/mvnw" -q -f "$root/pom.xml" -Dquick -pl sierra-bench -am package >&2
-  . "$root/bin/find-jdk.sh"
-  find_jdk javac
-  java=$JAVA_HOME/bin/java
-}
-
-load() { # subcommand, its arguments
-  "$java" "@$root/bin/jvm.options" -Xmx2g -cp "$root/sierra-bench/target/unchecked/sierra-bench.jar" \
-    io.sierra.bench.load.LoadMain "$@"
-}
-
-# Never rewrites its log, which would only slow it down here.
-start_redis() {
-  refuse_used_port "$redis_port"
-  mkdir "$work/redis"
-  redis-server --port "$redis_port" --bind 127.0.0.1 --dir "$work/redis" --save "" \
-    --appendonly yes --appendfsync always --auto-aof-rewrite-percentage 0 \
-    >"$work/redis.log" 2>&1 &
-  pids+=($!)
-  await_ping "$redis_port" $!
-}
-
 # Prints "requests/s p50 p99" of one run of redis-benchmark, times in milliseconds.
 measure() { # port, arguments of redis-benchmark
   local port=$1 line
@@ -162,14 +134,6 @@ measure() { # port, arguments of redis-benchmark
       return 1
       ;;
   esac
-}
-
-# Ends the script unless one page of a stream has as many events as it should.
-require_full_page() { # events, arguments of ESCAN
-  local wanted=$1 found
-  shift
-  found=$(redis-cli -p "$sierra_port" ESCAN "$@" | grep -c '^event_id$') || true
-  [ "$found" = "$wanted" ] || { echo "ESCAN $*: $found events, not $wanted" >&2 && exit 1; }
 }
 
 median() { # numbers, one per line

@@ -7,17 +7,8 @@ import picocli.CommandLine.Command;
 @Command(
         name = "load",
         subcommands = {
-            AppendThroughputCommand.class,
-            BulkLoadCommand.class,
-            FollowThroughputCommand.class,
-            RedisFillCommand.class,
-            RedisScanCommand.class,
             AppendLatencyCommand.class,
-            StoreSizeFillCommand.class,
-            StoreSizeCommand.class,
             YearlyDiskUsageCommand.class,
-            ClientOverheadCommand.class,
-            ProjectionCommand.class,
             ConsumerGroupCommand.class
         })
 final class LoadMain {

@@ -6,8 +6,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
-import java.nio.channels.SelectionKey;
-import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -19,11 +17,9 @@ import java.util.List;
  */
 final class RespSocket implements AutoCloseable {
     private static final int BUFFER_BYTES = 256 << 10;
-    private static final int HEAD_BYTES = 16;
 
     private final SocketChannel channel;
     private final ByteBuffer input = ByteBuffer.allocateDirect(BUFFER_BYTES).limit(0);
-    private final byte[] bulkHead = new byte[HEAD_BYTES];
     private ByteBuffer output = ByteBuffer.allocate(BUFFER_BYTES);
     private final StringBuilder firstLine = new StringBuilder();
 
@@ -136,38 +132,8 @@ final class RespSocket implements AutoCloseable {
         return length;
     }
 
-    /** Parses the decimal number at the beginning of the last bulk string. */
-    long lastBulkNumber() {
-        long number = 0;
-        for (byte digit : bulkHead) {
-            number = number * 10 + (digit - '0');
-        }
-        return number;
-    }
-
-    /** Returns true if bytes are buffered, so that the socket need not be read. */
-    boolean hasInput() {
-        return input.hasRemaining();
-    }
-
-    /** Makes the connection non-blocking, and registers it with a selector for reading. */
-    void register(Selector selector, Object attachment) throws IOException {
-        channel.configureBlocking(false);
-        channel.register(selector, SelectionKey.OP_READ, attachment);
-    }
-
-    /** Returns a counter that consumes all further input. Frames cannot be read afterwards. */
-    OccurrenceCounter counter(String wanted) {
-        return new OccurrenceCounter(channel, wanted);
-    }
-
     private void takeBulk(long lengthBytes) throws IOException {
         long left = lengthBytes + 2;
-        int head = (int) Math.min(HEAD_BYTES, lengthBytes);
-        for (int i = 0; i < head; i++) {
-            bulkHead[i] = take();
-        }
-        left -= head;
         while (left > 0) {
             if (!input.hasRemaining()) {
                 fill();
@@ -204,12 +170,7 @@ final class RespSocket implements AutoCloseable {
 
     private void fill() throws IOException {
         input.clear();
-        int read = channel.read(input);
-        while (read == 0) { // the rest of the frame has not arrived yet
-            Thread.onSpinWait();
-            read = channel.read(input);
-        }
-        if (read < 0) {
+        if (channel.read(input) < 0) {
             throw new EOFException("the server closed the connection");
         }
         input.flip();

@@ -1,4 +1,4 @@
-/** Load generators, which {@code bench/*.sh} run against a server. Start with {@code LoadMain}. */
+/** Load generators for the benchmarks in {@code bench/}. Start with {@code LoadMain}. */
 @NullMarked
 package io.sierra.bench.load;
 
