@@ -2,12 +2,8 @@
 # by POSIX shells.
 #
 # Nearly all of a start is loading classes. -XX:LogClassLoadingCauseFor=NAME -Xlog:class+load+cause says
-# who loads one. Tried without gain: the AOT cache of JDK 25 instead of this archive, a static archive,
-# ArchiveRelocationMode=0, fewer jars, higher thresholds of the compilers, large pages for the heap. With
-# C1 alone a start takes a fifth less, and everything after it more. The AOT cache of JDK 27 has the
-# methods' profiles for ZGC too, but C2 has nearly as much to do: the first appends cost 6 % less.
-# With ZGC, the AOT cache of JDK 25 has neither linked classes nor profiles, and a start takes 30 % more CPU
-# time. With G1 it has both, but the first 100,000 appends cost no less.
+# who loads one. The AOT cache of JDK 25 is no substitute for this archive: with ZGC, that cache holds
+# neither linked classes nor method profiles, and startup takes more CPU time.
 #
 # make_class_archive JAVA OPTIONS_FILE JAR ARCHIVE runs io.sierra.server.cli.CdsTrainingRun in a directory
 # that it deletes, and writes what classes that has loaded. Without the archive, or with one of another
