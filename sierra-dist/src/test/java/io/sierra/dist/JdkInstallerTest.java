@@ -185,7 +185,7 @@ class JdkInstallerTest {
     @ParameterizedTest
     @ValueSource(strings = {"TERM", "KILL"})
     void killedInstaller_leavesNoJdk_andTheNextStartCleansUp(String signal) throws Exception {
-        assumeTrue(find("flock").isPresent(), "SKIPPED: a test of the JDK installer needs flock");
+        assumeTrue(find("flock").isPresent(), "a test of the JDK installer needs flock");
         conda("conda", "kill -" + signal + " $PPID");
         assertThat(sierradb().exitCode()).isOne();
         assertThat(cache.resolve("jdk-99")).doesNotExist();
@@ -207,8 +207,7 @@ class JdkInstallerTest {
     @ValueSource(booleans = {true, false})
     void concurrentStarts_shareOneJdk(boolean hasFlock) throws Exception {
         if (hasFlock) {
-            assumeTrue(
-                    find("flock").isPresent(), "SKIPPED: a test of the JDK installer needs flock");
+            assumeTrue(find("flock").isPresent(), "a test of the JDK installer needs flock");
         } else {
             Files.deleteIfExists(path.resolve("flock"));
         }
@@ -271,15 +270,14 @@ class JdkInstallerTest {
         Files.deleteIfExists(path.resolve("wget"));
         assertNothingInstalled(sierradb(), "requires curl or wget");
 
-        assumeTrue(find("wget").isPresent(), "SKIPPED: a test of the JDK installer needs wget");
+        assumeTrue(find("wget").isPresent(), "a test of the JDK installer needs wget");
         link("wget");
         assertStarted(sierradb());
     }
 
     @Test
     void withoutCurl_usesBusyBoxWget() throws Exception {
-        assumeTrue(
-                find("busybox").isPresent(), "SKIPPED: a test of the JDK installer needs BusyBox");
+        assumeTrue(find("busybox").isPresent(), "a test of the JDK installer needs BusyBox");
         Files.deleteIfExists(path.resolve("curl"));
         Files.deleteIfExists(path.resolve("wget"));
         Files.createSymbolicLink(path.resolve("wget"), find("busybox").orElseThrow());
@@ -339,9 +337,7 @@ class JdkInstallerTest {
         if (program.isPresent()) {
             Files.createSymbolicLink(path.resolve(tool), program.get());
         } else if (tool.equals("curl")) {
-            assumeTrue(
-                    find("wget").isPresent(),
-                    "SKIPPED: a test of the JDK installer needs curl or wget");
+            assumeTrue(find("wget").isPresent(), "a test of the JDK installer needs curl or wget");
             link("wget");
         }
     }

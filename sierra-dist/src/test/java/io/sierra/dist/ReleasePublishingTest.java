@@ -38,9 +38,7 @@ class ReleasePublishingTest {
 
     @BeforeEach
     void createProject() throws Exception {
-        assumeTrue(
-                shell("command -v git", "").exitCode() == 0,
-                "SKIPPED: the publishing tests need git");
+        assumeTrue(shell("command -v git", "").exitCode() == 0, "the publishing tests need git");
         checkout = folder.resolve("checkout");
         ScriptRunner.copy(checkout, "bin/release", "bin/find-jdk.sh", "sierra-dist/jreleaser.yml");
         ScriptRunner.copy(checkout, "sierra-dist/publisher.sh", "sierra-dist/central.sh");

@@ -35,7 +35,7 @@ abstract class AbstractScenarioTest {
 
         assumeTrue(
                 result.outcome() != ScenarioRunner.Outcome.SKIPPED,
-                () -> "SKIPPED: " + name + ": " + result.details());
+                () -> name + ": " + result.details());
         assertThat(result.outcome())
                 .as("-Dsierra.seed=%d %s", seed, result.details())
                 .isEqualTo(ScenarioRunner.Outcome.PASSED);

@@ -1,5 +1,6 @@
 package io.sierra.crash;
 
+import io.sierra.testing.ReleaseBuilder;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

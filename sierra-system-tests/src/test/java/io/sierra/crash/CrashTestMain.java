@@ -1,5 +1,6 @@
 package io.sierra.crash;
 
+import io.sierra.testing.ReleaseBuilder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +34,9 @@ final class CrashTestMain implements Callable<Integer> {
 
     @Option(names = "--list", description = "List the scenarios and what they need; run nothing.")
     boolean list;
+
+    @Option(names = "--list-releases", description = "List the releases to upgrade from.")
+    boolean listsReleases;
 
     @Option(
             names = "--rounds",
@@ -87,6 +91,10 @@ final class CrashTestMain implements Callable<Integer> {
         List<Scenario> chosen = chosen();
         if (list) {
             chosen.forEach(CrashTestMain::describe);
+            return 0;
+        }
+        if (listsReleases) {
+            releases.forEach(System.out::println);
             return 0;
         }
         Path work = directory == null ? Files.createTempDirectory("crash-test") : directory;

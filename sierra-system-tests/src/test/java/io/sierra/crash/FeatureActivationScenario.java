@@ -6,6 +6,7 @@ import static io.sierra.crash.InvariantViolation.requireWithin;
 import io.sierra.client.resp.RespValue;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
+import io.sierra.testing.ReleaseBuilder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -55,13 +56,6 @@ final class FeatureActivationScenario implements AutoCloseable {
                 new FeatureActivationScenario(run, withoutProposals)) {
             scenario.withReleaseWithoutExpiry(withoutProposals, withoutTrimTimes);
         }
-        if (!Boolean.getBoolean(ServerProcess.SHORT_RUN)) {
-            runWithOldestReleases(run, withoutProposals);
-        }
-    }
-
-    private static void runWithOldestReleases(ScenarioContext run, Path withoutProposals)
-            throws IOException, InterruptedException {
         Path withoutFeatures = ReleaseBuilder.build(run.home(), WITHOUT_FEATURES);
         try (FeatureActivationScenario scenario =
                 new FeatureActivationScenario(run, withoutFeatures)) {

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.opentest4j.TestAbortedException;
 
 final class ScenarioRunner {
     private final Path home;
@@ -63,7 +64,7 @@ final class ScenarioRunner {
             scenario.body().run(run);
             outcome = Outcome.PASSED;
             details = counts(run);
-        } catch (ScenarioSkippedException e) {
+        } catch (TestAbortedException e) {
             return skipped(scenario, String.valueOf(e.getMessage()));
         } catch (InvariantViolation e) {
             details = String.valueOf(e.getMessage());
@@ -85,9 +86,8 @@ final class ScenarioRunner {
     }
 
     private Result skipped(Scenario scenario, String reason) {
-        String details = "NOT RUN, " + reason;
-        out.println("=== " + scenario.name() + ": " + details);
-        return new Result(scenario.name(), Outcome.SKIPPED, 0, details);
+        out.println("SKIPPED: " + scenario.name() + ": " + reason);
+        return new Result(scenario.name(), Outcome.SKIPPED, 0, reason);
     }
 
     private static String counts(ScenarioContext run) {

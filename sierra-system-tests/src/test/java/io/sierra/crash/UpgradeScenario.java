@@ -1,16 +1,16 @@
 package io.sierra.crash;
 
 import io.sierra.crash.StoreUnderTest.StoreLayout;
+import io.sierra.testing.ReleaseBuilder;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Upgrades from each earlier release in rotation. Each round runs a {@link RollingUpgrade} on a new
- * cluster. A release without cluster support starts as a standalone server, which is upgraded and
- * then expanded to a cluster.
+ * Upgrades from each earlier release in rotation, starting with the previous release. Each round
+ * runs a {@link RollingUpgrade} on a new cluster. A release without cluster support starts as a
+ * standalone server, which is upgraded and then expanded to a cluster.
  */
 final class UpgradeScenario {
     private static final int MIN_PAUSE_MILLIS = 300;
@@ -20,15 +20,11 @@ final class UpgradeScenario {
 
     static void run(ScenarioContext run) throws IOException, InterruptedException {
         List<String> commits = run.clusters().releases();
-        List<Path> releases = new ArrayList<>();
-        for (String commit : commits) {
-            releases.add(ReleaseBuilder.build(run.home(), commit));
-            ServerProcess.createCdsArchive(releases.getLast());
-        }
         ServerProcess.createCdsArchive(run.home());
         for (int round = 1; round <= run.rounds(); round++) {
-            int turn = (round - 1) % releases.size();
-            Path release = releases.get(turn);
+            int turn = (round - 1) % commits.size();
+            Path release = ReleaseBuilder.build(run.home(), commits.get(turn));
+            ServerProcess.createCdsArchive(release);
             Path directory = run.newDirectory("cluster");
             List<NodeLocation> places = NodeLocation.allocate(directory, run);
             long begin = System.nanoTime();

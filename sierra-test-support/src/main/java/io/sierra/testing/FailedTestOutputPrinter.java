@@ -13,9 +13,8 @@ import org.junit.jupiter.api.extension.TestWatcher;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Prints the stack trace and the most recent output of a failed test, and the reason for a skipped
- * one if it starts with {@code SKIPPED}. Maven redirects all other output of tests to files. JUnit
- * loads this extension as a service.
+ * Prints the stack trace and the most recent output of a failed test. Maven redirects all other
+ * output of tests to files. JUnit loads this extension as a service.
  */
 public final class FailedTestOutputPrinter
         implements BeforeAllCallback, TestWatcher, AfterAllCallback {
@@ -64,12 +63,7 @@ public final class FailedTestOutputPrinter
 
     private void report(ExtensionContext context, @Nullable Throwable failure) {
         String output = TAIL.drain();
-        if (failure instanceof TestAbortedException) {
-            String reason = String.valueOf(failure.getMessage());
-            if (reason.contains("SKIPPED")) {
-                console.println(reason.substring(reason.indexOf("SKIPPED")));
-            }
-        } else if (failure != null) {
+        if (failure != null && !(failure instanceof TestAbortedException)) {
             console.printf(
                     "FAILED: %s%s %s%n%s%s",
                     context.getRequiredTestClass().getName(),

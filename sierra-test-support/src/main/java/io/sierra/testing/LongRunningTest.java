@@ -7,7 +7,10 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
-/** Marks a test that runs only in {@code bin/soak}, because it takes minutes of processor time. */
+/**
+ * Marks a test that runs only in {@code bin/soak}, because it takes minutes of processor time, or
+ * builds a release before the previous one.
+ */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Inherited

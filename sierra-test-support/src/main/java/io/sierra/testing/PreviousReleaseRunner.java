@@ -24,6 +24,7 @@ import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.launcher.PostDiscoveryFilter;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
+import org.junit.platform.launcher.core.LauncherConfig;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
@@ -95,7 +96,9 @@ final class PreviousReleaseRunner implements TestExecutionListener {
                 test ->
                         FilterResult.includedIf(
                                 nameOf(test.getSource()).filter(isOmitted).isEmpty());
-        LauncherFactory.create()
+        LauncherConfig config =
+                LauncherConfig.builder().enableTestExecutionListenerAutoRegistration(false).build();
+        LauncherFactory.create(config)
                 .execute(
                         LauncherDiscoveryRequestBuilder.request()
                                 .selectors(tests)

@@ -22,8 +22,7 @@ import java.util.stream.Stream;
  * <p>Only an exhaustive run repeats the tests that are unchanged in the current sources.
  */
 public final class PreviousReleaseSuite {
-    /** The commit of release 0.9.0. */
-    private static final String RELEASE = "caefe3fc";
+    private static final String RELEASE = ReleaseBuilder.PREVIOUS;
 
     private static final Pattern USES_INTERNALS =
             Pattern.compile("io\\.sierra\\.[a-z.]*\\binternal\\b");
@@ -41,7 +40,7 @@ public final class PreviousReleaseSuite {
         this.oldModule = checkout.resolve(MODULE.getFileName());
         assumeTrue(
                 succeeds(MODULE, List.of("sh", "-c", "git cat-file -e " + RELEASE)),
-                "SKIPPED: the tests of " + RELEASE + ": git or its history is missing");
+                "the tests of " + RELEASE + ": git or its history is missing");
         execute(
                 MODULE,
                 List.of("git", "-C", "..", "archive", "-o", checkout + "/release.tar", RELEASE));

@@ -27,7 +27,7 @@ final class FailedTestOutputPrinterTest {
 
         @Test
         void lacksAProgram() {
-            assumeTrue(false, "SKIPPED: no program");
+            assumeTrue(false, "no program");
         }
 
         @Test
@@ -42,7 +42,7 @@ final class FailedTestOutputPrinterTest {
         @RegisterExtension static final FailedTestOutputPrinter EXTENSION = Example.EXTENSION;
 
         SkippedInConstructor() {
-            assumeTrue(false, "SKIPPED: no database");
+            assumeTrue(false, "no database");
         }
 
         @Test
@@ -52,7 +52,7 @@ final class FailedTestOutputPrinterTest {
     }
 
     @Test
-    void console_showsOutputTailOfFailedTests_andSkipReasons() {
+    void console_showsOutputTailOfFailedTests_andNoSkippedTest() {
         EngineTestKit.engine("junit-jupiter")
                 .selectors(selectClass(Example.class), selectClass(SkippedInConstructor.class))
                 .execute()
@@ -61,7 +61,7 @@ final class FailedTestOutputPrinterTest {
 
         assertThat(CONSOLE.toString(UTF_8))
                 .contains("Example#fails", "IllegalStateException: reason", "...\ngröße 客户")
-                .contains("SKIPPED: no program", "SKIPPED: no database")
+                .doesNotContain("no program", "no database")
                 .contains("Example.fails(", "Caused by: java.lang.ArithmeticException: cause")
                 .doesNotContain("org.junit", "reflect", "ArrayList.forEach")
                 .doesNotContain("beginning", "quiet")

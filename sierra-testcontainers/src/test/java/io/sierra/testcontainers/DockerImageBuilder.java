@@ -88,7 +88,7 @@ public final class DockerImageBuilder {
     }
 
     private static void require(boolean condition, String problem) {
-        String message = "SKIPPED: the image is not tested: " + problem;
+        String message = "the image is not tested: " + problem;
         assumeTrue(condition, message);
     }
 }

@@ -312,7 +312,7 @@ abstract class AbstractDatabaseFaultsTest {
     /** The first instance freezes inside a transaction, as if its machine had crashed. */
     @Test
     void abandonedTransaction_isEndedByTheDatabase() throws Exception {
-        assumeTrue(!kind.equals("H2"));
+        assumeTrue(!kind.equals("H2"), "not applicable to " + kind);
         CountDownLatch isLost = new CountDownLatch(1);
         CountDownLatch isBack = new CountDownLatch(1);
         Processor<OrderFixture.Event> limited = customers.timeLimit(Duration.ofSeconds(2));
@@ -341,7 +341,7 @@ abstract class AbstractDatabaseFaultsTest {
     /** Simulates a database failover: open connections go silent, and new connections work. */
     @Test
     void silentConnection_isReplaced() throws Exception {
-        assumeTrue(kind.equals("PostgreSQL"));
+        assumeTrue(kind.equals("PostgreSQL"), "not applicable to " + kind);
         PGSimpleDataSource direct = (PGSimpleDataSource) database;
         try (FaultyProxy proxy =
                 new FaultyProxy(
@@ -378,7 +378,7 @@ abstract class AbstractDatabaseFaultsTest {
 
     @Test
     void handlerSlowerThanTimeout_isRetriedWithLongerTimeout() throws SQLException {
-        assumeTrue(!kind.equals("H2"));
+        assumeTrue(!kind.equals("H2"), "not applicable to " + kind);
         try (Subscription running =
                 intoSql(
                         customers.timeLimit(Duration.ofSeconds(1)),
@@ -395,7 +395,7 @@ abstract class AbstractDatabaseFaultsTest {
     /** In H2 and MariaDB a deadlock rolls back, and the handler may swallow the error. */
     @Test
     void rollbackInsideHandler_isDetectedAndRetried() throws SQLException {
-        assumeTrue(!kind.equals("PostgreSQL"));
+        assumeTrue(!kind.equals("PostgreSQL"), "not applicable to " + kind);
         AtomicBoolean wasVictim = new AtomicBoolean();
         try (Subscription running =
                 intoSql(
@@ -502,7 +502,7 @@ abstract class AbstractDatabaseFaultsTest {
 
     @Test
     void lockTimeouts_parkNothing() throws SQLException {
-        assumeTrue(kind.equals("PostgreSQL"));
+        assumeTrue(kind.equals("PostgreSQL"), "not applicable to " + kind);
         AtomicInteger attempts = new AtomicInteger();
         SqlHandler<OrderFixture.Event> impatient =
                 (transaction, events) -> {
@@ -526,7 +526,7 @@ abstract class AbstractDatabaseFaultsTest {
 
     @Test
     void parallelSerializableTransactions_applyEachEventOnce() throws SQLException {
-        assumeTrue(kind.equals("PostgreSQL"));
+        assumeTrue(kind.equals("PostgreSQL"), "not applicable to " + kind);
         for (int i = 0; i < CUSTOMERS; i++) {
             TestDatabases.run(database, "INSERT INTO customers VALUES ('c-%d', 1)".formatted(i));
         }
@@ -541,7 +541,7 @@ abstract class AbstractDatabaseFaultsTest {
 
     @Test
     void userCannotCreateTables_errorListsSetupStatements() throws SQLException {
-        assumeTrue(kind.equals("PostgreSQL"));
+        assumeTrue(kind.equals("PostgreSQL"), "not applicable to " + kind);
         TestDatabases.run(
                 database,
                 "DROP ROLE IF EXISTS clerk; CREATE ROLE clerk LOGIN;"

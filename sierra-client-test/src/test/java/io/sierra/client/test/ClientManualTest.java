@@ -33,6 +33,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.ChildJvm;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.ReadsManual;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -55,6 +56,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that the client's examples in docs/java are in this file, compile and work. */
 @IntegrationTest
+@ReadsManual
 class ClientManualTest {
     private static final Path MANUAL = Path.of("..", "docs", "java");
     private static final Path HERE =

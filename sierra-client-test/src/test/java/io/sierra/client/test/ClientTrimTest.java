@@ -388,7 +388,7 @@ class ClientTrimTest {
 
     @Test
     void userWithoutTrimPermission_canStillHandleCommands() throws InterruptedException {
-        assumeTrue(server != null, "the store in memory has no users");
+        assumeTrue(server != null, "not applicable to the in-memory store, which has no users");
         append(2);
         delete();
         client.command(

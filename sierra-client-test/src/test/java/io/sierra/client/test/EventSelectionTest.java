@@ -108,7 +108,7 @@ class EventSelectionTest {
     }
 
     private DataSource database() {
-        assumeTrue(database != null);
+        assumeTrue(database != null, "not applicable to " + kind);
         return Objects.requireNonNull(database);
     }
 
@@ -245,7 +245,7 @@ class EventSelectionTest {
 
     @Test
     void over1000MissedEvents_failEvenWithHandlePolicy() {
-        assumeTrue(kind.equals("H2"));
+        assumeTrue(kind.equals("H2"), "not applicable to " + kind);
         events.append(
                 "a",
                 ExpectedVersion.any(),

@@ -29,8 +29,7 @@ class Java17Test {
     @Test
     void programOnJava17_usesClientAndFixtures() throws Exception {
         Optional<Path> java = findJava17();
-        Assumptions.assumeTrue(
-                java.isPresent(), "SKIPPED: the client on Java 17: no JDK 17 is installed");
+        Assumptions.assumeTrue(java.isPresent(), "the client on Java 17: no JDK 17 is installed");
         Process program =
                 new ProcessBuilder(
                                 java.orElseThrow().toString(),

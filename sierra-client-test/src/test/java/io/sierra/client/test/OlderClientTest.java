@@ -7,7 +7,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.server.testing.RealServer;
-import io.sierra.testing.SystemTest;
+import io.sierra.testing.LongRunningTest;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Shows how an older client mishandles trimmed streams, so writers must be upgraded first. */
-@SystemTest
+@LongRunningTest
 class OlderClientTest {
     private static final String RELEASE = "f8244ad8";
 
@@ -110,8 +110,7 @@ class OlderClientTest {
             isAvailable = false;
         }
         Assumptions.assumeTrue(
-                isAvailable,
-                "SKIPPED: the client of " + RELEASE + ": git or its history is missing");
+                isAvailable, "the client of " + RELEASE + ": git or its history is missing");
         return archive;
     }
 }

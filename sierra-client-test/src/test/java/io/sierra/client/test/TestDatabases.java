@@ -97,7 +97,7 @@ public final class TestDatabases {
             url = start(script, more);
             SERVERS.put(script, url);
         }
-        assumeTrue(!url.isEmpty(), "SKIPPED: bin/" + script + " finds no database server");
+        assumeTrue(!url.isEmpty(), "bin/" + script + " finds no database server");
         return url;
     }
 

@@ -20,6 +20,6 @@ public final class ProgramAssumptions {
         boolean installed =
                 Arrays.stream(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
                         .anyMatch(directory -> Files.isExecutable(Path.of(directory, name)));
-        assumeTrue(installed, "SKIPPED: " + tested + ": " + name + " is not on the PATH");
+        assumeTrue(installed, tested + ": " + name + " is not on the PATH");
     }
 }

@@ -3,6 +3,7 @@ package io.sierra.server.e2e;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.ReadsManual;
 import io.sierra.testing.SystemTest;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The README and each client's page show a complete program, and the README's steps run it. */
 @Timeout(value = 300, threadMode = ThreadMode.SEPARATE_THREAD)
+@ReadsManual
 class FirstProgramTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath();
     private static final Path README = ROOT.resolve("README.md");

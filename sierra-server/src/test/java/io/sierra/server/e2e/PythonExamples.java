@@ -36,9 +36,7 @@ final class PythonExamples {
 
     static void assumeInstalled() throws IOException, InterruptedException {
         Process check = new ProcessBuilder("sh", "-c", "python3 -c 'import ensurepip'").start();
-        assumeTrue(
-                check.waitFor() == 0,
-                "SKIPPED: the Python examples: python3 with venv is not installed");
+        assumeTrue(check.waitFor() == 0, "the Python examples: python3 with venv is not installed");
     }
 
     /** Prepares a shell command whose {@code python3} can import the examples and the client. */

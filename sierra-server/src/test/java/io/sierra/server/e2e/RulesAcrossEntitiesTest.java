@@ -3,6 +3,7 @@ package io.sierra.server.e2e;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.testing.ReadsManual;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestPorts;
 import java.io.BufferedReader;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the Python examples of docs/develop/rules-across-entities.md. */
 @Timeout(value = 300, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
+@ReadsManual
 class RulesAcrossEntitiesTest {
     private static final String RUN = "exec python3 src/test/python/test_rules.py ";
 

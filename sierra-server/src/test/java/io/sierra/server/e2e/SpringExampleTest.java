@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.ChildJvm;
+import io.sierra.testing.ReadsManual;
 import io.sierra.testing.SystemTest;
 import java.io.File;
 import java.nio.charset.StandardCharsets;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Runs the Spring Data Redis example in {@code docs/examples}. */
 @Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
+@ReadsManual
 class SpringExampleTest {
     private static final Path EXAMPLE = Path.of("..", "docs", "examples", "SpringEvents.java");
     private static final Path DOCUMENT = Path.of("..", "docs", "develop", "redis-libraries.md");

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.ReadsManual;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The tutorial shows the whole example program, and its commands print what the page says. */
 @Timeout(value = 600, threadMode = ThreadMode.SEPARATE_THREAD)
+@ReadsManual
 class TutorialTest {
     private static final Path PAGE = Path.of("..", "docs", "start", "tutorial.md");
     private static final Path PROGRAM = Path.of("..", "docs", "examples", "shop.py");

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RespReply;
+import io.sierra.testing.ReadsManual;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestPorts;
 import java.io.IOException;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the manual's queries against PostgreSQL and DuckDB. */
 @SystemTest
+@ReadsManual
 final class MigrationGuideTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final String POSTGRES = ROOT.resolve("bin/test-postgres").toString();
@@ -51,7 +53,7 @@ final class MigrationGuideTest {
     private String postgres() throws Exception {
         assumeTrue(
                 Files.isDirectory(Path.of("/usr/lib/postgresql")),
-                "SKIPPED: the migration guide: PostgreSQL is not installed");
+                "the migration guide: PostgreSQL is not installed");
         if (postgresUrl.isEmpty()) {
             String port = Integer.toString(TestPorts.forNodes(1));
             folder = Files.createTempDirectory("sierra-postgres").toString();
@@ -399,7 +401,7 @@ final class MigrationGuideTest {
     void searchRecipes_giveTheDescribedResults() throws Exception {
         assumeTrue(
                 !run("sh", "-c", "command -v duckdb || true").isEmpty(),
-                "SKIPPED: queries of an export: DuckDB is not installed");
+                "queries of an export: DuckDB is not installed");
         try (TransferServerFixture server =
                 new TransferServerFixture(directory.resolve("store"), false)) {
             server.append("order-1", "{\"total\":1.5,\"customer\":\"user-123\"}", 1);

@@ -8,6 +8,7 @@ import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ReleaseBuilder;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestPorts;
 import java.io.IOException;
@@ -23,7 +24,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -112,11 +112,10 @@ final class FeedWorkersRandomTest {
         }
     }
 
-    /** The property names a directory in which release 0.6.0 is built. */
     @Test
     @Timeout(value = 900, threadMode = ThreadMode.SEPARATE_THREAD)
-    @EnabledIfSystemProperty(named = "sierra.previousRelease", matches = ".+")
     void rollingUpgrade_losesNoEvent(@TempDir Path directory) throws Exception {
+        Path previous = ReleaseBuilder.build(Path.of(".."), ReleaseBuilder.PREVIOUS);
         int count = 3;
         int port = TestPorts.forNodes(count);
         List<Process> old = new ArrayList<>();
@@ -124,11 +123,7 @@ final class FeedWorkersRandomTest {
             cluster.memberTimeoutMillis = 3_000;
             cluster.clientPort = index -> port + index;
             for (int i = 0; i < count; i++) {
-                old.add(
-                        cluster.startRelease(
-                                i,
-                                Path.of(System.getProperty("sierra.previousRelease")),
-                                port + i));
+                old.add(cluster.startRelease(i, previous, port + i));
             }
             for (int i = 0; i < count; i++) {
                 nodes.add(connectWhenReady(port + i));

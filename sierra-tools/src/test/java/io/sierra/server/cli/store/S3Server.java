@@ -35,7 +35,7 @@ public final class S3Server implements AutoCloseable {
         boolean isInstalled =
                 Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
                         .anyMatch(folder -> Files.isExecutable(Path.of(folder, "weed")));
-        assumeTrue(isInstalled, "SKIPPED: backups to S3: SeaweedFS (weed) is not installed");
+        assumeTrue(isInstalled, "backups to S3: SeaweedFS (weed) is not installed");
         S3Server server = new S3Server(directory);
         server.restart();
         return server;
