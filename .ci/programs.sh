@@ -1,45 +1,21 @@
-# Installs the programs that the tests need, as root on Debian or Ubuntu, and records the checks that are skipped for
-# lack of a program. .ci/run and bin/soak source this file in the project's root, and get the directory $tools. At their
-# exit, the directory is removed and their background jobs are ended.
+# Installs the programs that the tests need, as root on Debian or Ubuntu, and describes the installed programs for the
+# keys of the checks. Sourced in the project's root, after checks.sh.
 # shellcheck shell=bash
 
 # shellcheck source=/dev/null
 . bin/find-jdk.sh
-root=$PWD find_jdk javac
 export CGO_CFLAGS=-O0 # the Go example compiles SQLite
 
-tools=$(mktemp -d)
-: >"$tools/checks.log"
+programs=${XDG_CACHE_HOME:-$HOME/.cache}/sierradb/programs
 
-clean_up() {
-  local job
-  for job in $(jobs -p); do
-    kill -- "-$job" 2>/dev/null || true
-  done
-  rm -rf "$tools"
-}
-trap clean_up EXIT
-
-# Starts a command in a process group of its own, which clean_up ends as a whole. Sets $!.
-in_background() { # name of the log, command
-  set -m
-  "${@:2}" </dev/null >"$tools/$1.log" 2>&1 &
-  set +m
-}
-
-# Keeps the output of a command for list_skipped.
-logged() { "$@" 2>&1 | tee -a "$tools/checks.log"; }
-
-list_skipped() { sed -n 's/.*SKIPPED: //p' "$tools/checks.log" | sort -u; }
-
-# Prints the output of an installation only if it fails.
+# Prints the output of an installation only if it fails. The tests that need the program then skip themselves.
 install() { # name, arguments of its function
-  "install_$1" "${@:2}" >"$tools/$1.log" 2>&1 </dev/null \
-    || { tail "$tools/$1.log" && logged echo "SKIPPED: cannot install $*"; } >&2
+  "install_$1" "${@:2}" >"${work:?}/install.log" 2>&1 </dev/null \
+    || { tail "$work/install.log" && echo "cannot install $*"; } >&2
 }
 
 update_packages() {
-  [ -f "$tools/updated" ] || { apt-get update && touch "$tools/updated"; }
+  [ -f "$work/updated" ] || { apt-get update && touch "$work/updated"; }
 }
 
 install_package() { # package, a file that it installs
@@ -49,93 +25,99 @@ install_package() { # package, a file that it installs
   }
 }
 
-install_go() {
-  has_command go || micromamba create --yes --prefix "$tools/go" --channel conda-forge go-nocgo
+# An installation that was interrupted, or that has other packages, starts again.
+install_conda() { # directory, packages and options
+  local prefix=$programs/$1
+  ! grep -sqxF -- "${*:2}" "$prefix/installed" || return 0
+  rm -rf "$prefix"
+  micromamba create --yes --prefix "$prefix" --override-channels --channel conda-forge "${@:2}" \
+    && echo "${*:2}" >"$prefix/installed"
 }
 
-install_node() {
-  has_command npm || micromamba create --yes --prefix "$tools/node" --channel conda-forge nodejs
+install_command() { # command, packages and options of conda-forge
+  has_command "$1" || { install_conda "$@" && PATH=$PATH:$programs/$1/bin; }
 }
 
 # The TypeScript client's read models and examples need a later Node.js than the rest of the client.
 install_recent_node() {
   node -e 'require("node:sqlite"); assert(process.features.typescript)' \
-    || micromamba create --yes --prefix "$tools/recent-node" --override-channels --channel conda-forge nodejs=22
-}
-
-install_gradle() {
-  has_command gradle || micromamba create --yes --prefix "$tools/gradle" --channel conda-forge --no-deps gradle
-}
-
-install_duckdb() {
-  has_command duckdb || micromamba create --yes --prefix "$tools/duckdb" --channel conda-forge duckdb-cli
-}
-
-install_seaweedfs() {
-  has_command weed || micromamba create --yes --prefix "$tools/seaweedfs" --channel conda-forge seaweedfs
+    || { install_conda recent-node nodejs=22 && export RECENT_NODE=$programs/recent-node/bin/node; }
 }
 
 install_kafka() {
   sierra-system-tests/kafka/run install
 }
 
-install_mysql() {
-  micromamba create --yes --prefix "$tools/mysql" --channel conda-forge mysql-server
-}
-
 # Unpacks the package, because installing it would start a server. Newer distributions package promtool separately.
 install_promtool() {
+  PATH=$PATH:$programs/promtool/usr/bin
   has_command promtool || (
-    cd "$tools" || exit
-    update_packages && { apt-get download promtool || apt-get download prometheus; } && dpkg -x prom*.deb promtool
+    cd "$work" || exit
+    update_packages && { apt-get download promtool || apt-get download prometheus; } \
+      && dpkg -x prom*.deb promtool && mv promtool "$programs"
   )
 }
 
 # Podman replaces a Docker engine that is not running, with base images that are built on this machine.
 install_containers() {
   ! docker info || return 0
-  .ci/containers.sh "$tools/podman" || return 1
-  (
-    # shellcheck source=/dev/null
-    . "$tools/podman/env"
-    docker image exists debian:bookworm-slim && docker image exists eclipse-temurin:25-jdk \
-      || docker/make-base-image.sh "$JAVA_HOME" "$DEBIAN_MIRROR"
-  ) && touch "$tools/podman/ready"
+  .ci/containers.sh "$work/podman" || return 1
+  # shellcheck source=/dev/null
+  . "$work/podman/env"
+  if ! docker image exists debian:bookworm-slim || ! docker image exists eclipse-temurin:25-jdk; then
+    docker/make-base-image.sh "$JAVA_HOME" "$DEBIAN_MIRROR" || return 1
+  fi
+  export DOCKER_HOST=unix://$work/podman/socket
+  in_background podman system service --time=0 "$DOCKER_HOST" >"$work/podman/service.log" 2>&1
 }
 
-install_for_verify() {
+install_programs() {
+  echo "== installing any missing programs"
+  root=$PWD find_jdk javac
+  mkdir -p "$programs"
   install package redis-tools /usr/bin/redis-cli
   install package jq /usr/bin/jq
   install package busybox /bin/busybox
-  install go
-  install node
-  PATH=$PATH:$tools/go/bin:$tools/node/bin
-}
-
-# May run in the background. Call use_installed_programs afterwards.
-install_for_system_tests() {
   install package postgresql '/usr/lib/postgresql/*/bin/initdb'
   install package pgbouncer /usr/sbin/pgbouncer
   install package mariadb-server /usr/sbin/mariadbd
   install package chromium /usr/bin/chromium
   install package python3-venv '/usr/lib/python3*/ensurepip'
+  install command go go-nocgo
+  install command npm nodejs
+  install command gradle --no-deps gradle
+  install command duckdb duckdb-cli
+  install command weed seaweedfs
   install recent_node
-  install gradle
-  install duckdb
-  install seaweedfs
-  install mysql
+  install conda mysql mysql-server
+  export MYSQLD=$programs/mysql/bin/mysqld # not on the PATH, where MariaDB has programs of the same names
+  install conda kubernetes etcd kubernetes-server kubernetes-client
   install promtool
   install containers
+  install kafka
+  list_programs >"$work/programs" 2>/dev/null || true
 }
 
-use_installed_programs() {
-  PATH=$PATH:$tools/gradle/bin:$tools/duckdb/bin:$tools/seaweedfs/bin:$tools/promtool/usr/bin
-  export MYSQLD=$tools/mysql/bin/mysqld # not on the PATH, where MariaDB has programs of the same names
-  [ ! -x "$tools/recent-node/bin/node" ] || export RECENT_NODE=$tools/recent-node/bin/node
-  if [ -f "$tools/podman/ready" ]; then
-    # shellcheck source=/dev/null
-    . "$tools/podman/env"
-    in_background podman podman system service --time=0 "$DOCKER_HOST"
-  fi
-  install kafka # uses Maven, so it must not run during the tests
+# Prints what decides the result of a check besides the project's files. A missing program prints nothing.
+list_programs() {
+  local path
+  IFS=: read -ra path <<<"$PATH"
+  find -L "${path[@]}" -maxdepth 1 -type f -printf '%f %s\n' | LC_ALL=C sort -u
+  dpkg-query --show
+  LC_ALL=C ls "$programs"/*/conda-meta /usr/lib/jvm sierra-system-tests/kafka/target/dependency
+  # A version manager selects among several installations of these programs.
+  cat "$JAVA_HOME/release"
+  mvn --version | head -n 1
+  python3 --version
+  node --version
+  go version
+  docker version --format '{{.Server.Version}}'
+  docker image inspect --format '{{.Id}}' debian:bookworm-slim eclipse-temurin:25-jdk
+  uname -srm
+  id -u
+  git rev-parse --is-shallow-repository # a shallow clone lacks the earlier releases
+  # Variables such as MAVEN_OPTS and PYTEST_ADDOPTS can deselect tests.
+  env | grep -E '^(SIERRA_|MAVEN_|_?JAVA_|JDK_|PYTEST_|GOFLAGS|NODE_OPTIONS)' | LC_ALL=C sort
 }
+
+describe_machine() { cat "$work/programs"; }

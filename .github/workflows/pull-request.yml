@@ -29,7 +29,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3.1.0 # the release lookup of 3.2.0 fails intermittently
         with: {init-shell: none}
       - name: Run .ci/run as root, which some tests need
-        run: sudo --preserve-env --set-home env -u XDG_CONFIG_HOME "PATH=$PATH" .ci/run --fail-on-skip
+        run: sudo --preserve-env --set-home env -u XDG_CONFIG_HOME "PATH=$PATH" .ci/run --all --fail-on-skip
       - if: failure()
         uses: actions/upload-artifact@v7
         with:

@@ -1,0 +1,155 @@
+# Runs named checks, and skips each check that has passed with the same inputs. .ci/run and bin/soak source this file in
+# the project's root, and define describe_machine.
+# shellcheck shell=bash
+
+. .ci/records.sh
+
+checks=()
+selected=()
+declare -A command_of inputs_of
+ignores_records=
+fails_on_skip=
+logs=$PWD/target/checks
+# Holds the files NAME.result and NAME.skips, and the temporary files of the checks.
+work=$(mktemp -d)
+
+stop_jobs() {
+  local job
+  for job in $(jobs -p); do
+    kill -- "-$job" 2>/dev/null || true
+  done
+  wait
+}
+trap 'stop_jobs; rm -rf "$work"' EXIT
+
+# Starts a command in a process group of its own, which stop_jobs ends as a whole. Sets $!.
+in_background() { # command
+  set -m
+  "$@" </dev/null &
+  set +m
+}
+
+# Defines a check. The command and the inputs are split at spaces. A check without inputs always runs.
+check() { # name, command, input files and folders
+  checks+=("$1")
+  command_of[$1]=$2
+  inputs_of[$1]=${*:3}
+  claim "${@:3}"
+}
+
+reject() { echo "$0: $*" >&2 && exit 2; }
+
+read_arguments() {
+  local argument
+  for argument; do
+    case $argument in
+      --all) ignores_records=yes ;;
+      --fail-on-skip) fails_on_skip=yes ;;
+      --list) printf '%s\n' "${checks[@]}" && exit 0 ;;
+      -h | --help) sed -n '2,/^[^#]/s/^# \{0,1\}//p' "${script:?}" && exit 0 ;;
+      '' | -*) reject "unknown option '$argument'; --help lists the options" ;;
+      *)
+        [ -n "${command_of[$argument]:-}" ] || reject "unknown name '$argument'; expected one of: ${checks[*]}"
+        selected+=("$argument")
+        ;;
+    esac
+  done
+  ((${#selected[@]})) || selected=("${checks[@]}")
+  [ -e .git ] || reject "the checks need a git clone of the project"
+}
+
+is_selected() { [[ " ${selected[*]} " = *" $1 "* ]]; }
+
+# A check may run more than once, so results accumulate.
+report() { # check, result
+  echo "$2" >>"$work/$1.result"
+  printf '== [%d:%02d] %s: %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1" "$2"
+}
+
+# Runs the command of a check, and sets status. The output goes through a file, because a process that the command
+# leaves behind would keep a pipe open.
+execute() { # check
+  local words process TIMEFORMAT='%0R s (CPU: %0U s user, %0S s system)'
+  read -ra words <<<"${command_of[$1]}"
+  mkdir -p "$logs"
+  : >"$logs/$1.log"
+  { time ("${words[@]}") >>"$logs/$1.log" 2>&1; } 2>"$work/$1.time" &
+  process=$!
+  tail --lines=+1 --follow --sleep-interval=0.1 "--pid=$process" "$logs/$1.log" | sed --unbuffered "s/^/$1 | /"
+  status=0
+  wait "$process" || status=$?
+  LC_ALL=C sed -n 's/.*SKIPPED: //p' "$logs/$1.log" >>"$work/$1.skips"
+}
+
+# Do not call this function in a condition: bash would then ignore the failures within a check's function.
+run_check() { # check
+  local inputs key='' record status
+  read -ra inputs <<<"${inputs_of[$1]}"
+  if ((${#inputs[@]})); then
+    key=$(key_of "${inputs[@]}")
+    record=$(record_of "$1" "$key")
+    if [ -f "$record" ] && [ -z "$ignores_records" ]; then
+      cp "$record" "$work/$1.skips"
+      report "$1" "passed earlier with the same inputs, not run again"
+      return
+    fi
+    rm -f "$record" # an earlier pass must not hide a failure
+  fi
+
+  echo "== $1: ${command_of[$1]}"
+  execute "$1"
+  if [ "$status" != 0 ]; then
+    report "$1" "FAILED with exit code $status; the output is in ${logs#"$PWD"/}/$1.log"
+  elif [ -n "$key" ] && [ "$(key_of "${inputs[@]}")" != "$key" ]; then
+    report "$1" "passed in $(<"$work/$1.time"), but is not recorded, because its inputs changed meanwhile"
+  else
+    [ -z "$key" ] || write_record "$record" "$work/$1.skips"
+    report "$1" "passed in $(<"$work/$1.time")"
+  fi
+}
+
+run_in_turn() { # checks
+  local name
+  for name; do
+    if is_selected "$name"; then
+      run_check "$name"
+    fi
+  done
+}
+
+has_failed() { grep -qs ^FAILED "$work/$1.result"; }
+
+list_skips() {
+  local name
+  for name in "${checks[@]}"; do
+    [ ! -f "$work/$name.skips" ] || sort -u "$work/$name.skips" | sed "s/^/$name: /"
+  done
+}
+
+# Prints the skips and the results, and fails unless every selected check has a result and none has failed.
+summarize() {
+  local name skips passed=0 failed=()
+  skips=$(list_skips)
+  printf '\n== Skipped\n%s\n\n== Results after %d s\n' "${skips:-nothing}" "$SECONDS"
+  for name in "${checks[@]}"; do
+    is_selected "$name" || continue
+    [ -f "$work/$name.result" ] || echo "FAILED to run" >"$work/$name.result"
+    printf '%-26s %s\n' "$name" "$(tail -n 1 "$work/$name.result")"
+    if has_failed "$name"; then
+      failed+=("$name")
+    elif grep -q ^passed "$work/$name.result"; then
+      passed=$((passed + 1))
+    fi
+  done
+  echo "checks: $passed passed, ${#failed[@]} failed"
+
+  if ((${#failed[@]})); then
+    echo "To repeat only the failures, run: $0 ${failed[*]}"
+    return 1
+  fi
+  # No machine can run a case that does not apply, such as a test of PostgreSQL's locks on H2.
+  if [ -n "$fails_on_skip" ] && [ -n "$skips" ] && grep -aqv 'not applicable' <<<"$skips"; then
+    echo "FAILED: tests were skipped, and --fail-on-skip is set"
+    return 1
+  fi
+}
