@@ -13,6 +13,8 @@ import java.util.stream.Stream;
 
 /** Checks every module that has a signature file in {@code sierra-api-check/api}. */
 final class ApiCheck {
+    static final String EMBEDDING_PAGE = "docs/java/embedding.md";
+
     private static final String BREAKS =
             """
             These changes break applications that use the public API. Restore each declaration, \
@@ -28,9 +30,10 @@ final class ApiCheck {
             """;
     private static final String REFUSED =
             """
-            The modules of the cluster, the server, the groups and the tools accept no new public \
-            API. Make each declaration package-private, move it to an 'internal' package or \
-            annotate it with @Internal.\
+            The server and the storage engine accept no new public API, except for types that \
+            docs/java/embedding.md names and members of the engine's public types. Make each \
+            declaration package-private, move it to an 'internal' package or annotate it with \
+            @Internal.\
             """;
     private static final String STALE =
             "These lines of sierra-api-check/accepted-breaks.txt match no break. Delete them.";
@@ -40,9 +43,11 @@ final class ApiCheck {
     private final List<String> unlisted = new ArrayList<>();
     private final List<String> refused = new ArrayList<>();
     private final boolean isUpdate;
+    private final String embeddingPage;
 
-    private ApiCheck(boolean isUpdate) {
+    private ApiCheck(boolean isUpdate, String embeddingPage) {
         this.isUpdate = isUpdate;
+        this.embeddingPage = embeddingPage;
     }
 
     /** Takes {@code check} or {@code update}, the project root and the class directory. */
@@ -65,7 +70,7 @@ final class ApiCheck {
      */
     static String run(Path root, String classDirectory, boolean isUpdate) throws IOException {
         Path home = root.resolve("sierra-api-check");
-        ApiCheck check = new ApiCheck(isUpdate);
+        ApiCheck check = new ApiCheck(isUpdate, Files.readString(root.resolve(EMBEDDING_PAGE)));
         Map<Path, List<ClassModel>> modules = new TreeMap<>();
         try (Stream<Path> files = Files.list(home.resolve("api"))) {
             for (Path file : files.filter(path -> path.toString().endsWith(".txt")).toList()) {
@@ -107,14 +112,23 @@ final class ApiCheck {
         CompatibilityChecker compatibility =
                 new CompatibilityChecker(classes, name, file.linesOf(name), type);
         breaks.addAll(compatibility.breaks());
-        List<String> reported = file.isFrozen() ? refused : unlisted;
-        if (isUpdate && !file.isFrozen()) {
+        boolean mayAdd = acceptsAdditions(file, name);
+        List<String> reported = mayAdd ? unlisted : refused;
+        if (isUpdate && mayAdd) {
             file.add(name, compatibility.additions());
         } else if (file.linesOf(name).isEmpty()) {
             reported.add(name);
         } else {
             compatibility.additions().forEach(line -> reported.add(name + ": " + line));
         }
+    }
+
+    private boolean acceptsAdditions(SignatureFile file, String typeName) {
+        if (!file.linesOf(typeName).isEmpty()) {
+            return !file.isFrozen();
+        }
+        String shortName = typeName.substring(typeName.lastIndexOf('.') + 1).replace('$', '.');
+        return !file.isServerOrEngine() || embeddingPage.contains("`" + shortName + "`");
     }
 
     private String report(Set<String> accepted) {

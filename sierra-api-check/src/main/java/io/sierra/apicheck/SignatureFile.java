@@ -48,9 +48,14 @@ final class SignatureFile {
         }
     }
 
-    /** Returns true if the module keeps its released API, but gets no new API. */
+    /** Returns true if the module adds no public members to its listed types. */
     boolean isFrozen() {
         return FROZEN.contains(file.getFileName().toString());
+    }
+
+    /** Returns true if a new type of the module is internal unless the embedding page names it. */
+    boolean isServerOrEngine() {
+        return isFrozen() || file.endsWith("sierra-storage.txt");
     }
 
     Set<String> typeNames() {

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class ApiCheckTest {
@@ -95,6 +96,32 @@ final class ApiCheckTest {
 
         assertThat(frozen.update()).contains("accept no new public API", "p.Api");
         assertThat(frozen.signatures()).doesNotContain("p.Api");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"sierra-storage", "sierra-server"})
+    void update_addsOnlyTypesOfTheEmbeddingPage(String module, @TempDir Path root)
+            throws IOException {
+        SampleProject embedded = new SampleProject(root, module);
+        embedded.writeEmbeddingPage("Use `Api` and `Api.Needed`.");
+        embedded.compile("class Needed {} class Other {}");
+
+        assertThat(embedded.update()).contains("accept no new public API", "p.Api$Other");
+        assertThat(embedded.signatures()).contains("p.Api$Needed").doesNotContain("p.Api$Other");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"sierra-storage, true", "sierra-server, false"})
+    void update_addsMembersToTheEngineButNotTheServer(
+            String module, boolean isAdded, @TempDir Path root) throws IOException {
+        SampleProject embedded = new SampleProject(root, module);
+        embedded.writeEmbeddingPage("Use `Api`.");
+        embedded.compile("");
+        assertThat(embedded.update()).isEmpty();
+        embedded.compile("default void added() {}");
+
+        assertThat(embedded.update().isEmpty()).isEqualTo(isAdded);
+        assertThat(embedded.signatures().contains("added()")).isEqualTo(isAdded);
     }
 
     @Test

@@ -37,6 +37,7 @@ final class SampleProject {
         Files.createDirectories(home.resolve("api"));
         Files.writeString(home.resolve("api/" + module + ".txt"), "");
         accept("");
+        writeEmbeddingPage("");
     }
 
     /** Compiles {@code types} as members of the public interface {@code p.Api}. */
@@ -69,6 +70,12 @@ final class SampleProject {
 
     void accept(String breaks) throws IOException {
         Files.writeString(home.resolve(AcceptedBreaksReader.FILE_NAME), breaks);
+    }
+
+    void writeEmbeddingPage(String text) throws IOException {
+        Path page = root.resolve(ApiCheck.EMBEDDING_PAGE);
+        Files.createDirectories(page.getParent());
+        Files.writeString(page, text);
     }
 
     String check() throws IOException {
