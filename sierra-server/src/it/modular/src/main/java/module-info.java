@@ -1,0 +1,7 @@
+module com.example.modular {
+    requires sierra.cluster;
+    requires sierra.groups;
+    requires sierra.server;
+    requires sierra.server.common;
+    requires sierra.tools;
+}
