@@ -73,7 +73,7 @@ execute() { # check
   read -ra words <<<"${command_of[$1]}"
   mkdir -p "$logs"
   : >"$logs/$1.log"
-  { time ("${words[@]}") >>"$logs/$1.log" 2>&1; } 2>"$work/$1.time" &
+  { time "${words[@]}" >>"$logs/$1.log" 2>&1; } 2>"$work/$1.time" &
   process=$!
   tail --lines=+1 --follow --sleep-interval=0.1 "--pid=$process" "$logs/$1.log" | sed --unbuffered "s/^/$1 | /"
   status=0

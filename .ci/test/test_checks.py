@@ -137,6 +137,7 @@ class ChecksTest(unittest.TestCase):
 
     def test_names_select_checks(self):
         self.assertEqual(self.run_checks("lint", "code"), ["code", "lint"])
+        self.assertRegex(self.output, r"code: passed in \d+ s \(CPU: ")
 
     def test_unknown_name_runs_nothing_and_lists_the_names(self):
         self.assertEqual(self.run_checks("code", "größe", status=2), [])
