@@ -34,7 +34,8 @@ public record CloneInstaller(CloneSource source, String clockState) {
     /**
      * Closes the store, and installs the clone.
      *
-     * @throws IOException if the store has an entry or a promise, or the disk fails
+     * @throws IOException if the store already contains a log entry or a vote in a leader election,
+     *     or if the disk fails
      */
     public void closeAndInstall(EventStore store, Device device) throws IOException {
         store.closeAndReplace(() -> {

@@ -98,7 +98,9 @@ final class RestoreMarks {
     }
 
     /**
-     * Removes the marks of an empty node, which must not spread to the cluster that the node joins.
+     * Deletes the files that record a restore drill or a restore that undid erasures. A node
+     * without data calls this before it joins a cluster, whose members would otherwise adopt that
+     * state.
      */
     void clear() throws IOException {
         if (drill == Drill.NONE && !isAsItWas) {
