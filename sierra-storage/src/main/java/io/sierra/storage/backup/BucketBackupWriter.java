@@ -448,7 +448,7 @@ final class BucketBackupWriter implements AutoCloseable {
             }
             SegmentId id = segment(copy.segmentNumber());
             SegmentEraser eraser =
-                    new SegmentEraser(id, tombstones::erase, /* isDead= */ _ -> false);
+                    new SegmentEraser(id, tombstones::erase, /* isObsolete= */ _ -> false);
             if (hasExpiries) {
                 collectExpiredVersions(copy, highest);
                 eraser.expiring(

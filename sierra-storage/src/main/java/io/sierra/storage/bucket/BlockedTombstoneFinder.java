@@ -107,12 +107,12 @@ final class BlockedTombstoneFinder {
 
     /**
      * Blocks the tombstones whose events may have unindexed copies in the corrupt parts of a
-     * segment, see {@link DeadEntryFinder}.
+     * segment, see {@link ObsoleteEntryFinder}.
      *
-     * @param unsure partitions whose replaced entries are not all known
+     * @param unsure partitions whose obsolete entries are not all known
      */
-    void onDamageAmongDeadEntries(SegmentId segment, List<DamagedPart> damage, Set<Integer> unsure)
-            throws IOException {
+    void onDamageAmongObsoleteEntries(
+            SegmentId segment, List<DamagedPart> damage, Set<Integer> unsure) throws IOException {
         for (DamagedPart part : damage) {
             boolean isUnattributed = part.partitionId() == DamagedPart.UNKNOWN;
             String bytes = isUnattributed ? bytesOf(segment, part) : "";

@@ -21,7 +21,7 @@ final class CompactionBatch {
     private final BlockedTombstoneFinder blockedFinder;
     private final SmallestSegmentChooser sizes = new SmallestSegmentChooser();
 
-    /** First segment that may hold replaced entries. Only replicated stores have such entries. */
+    /** First segment that may hold obsolete entries. Only replicated stores have such entries. */
     private final int firstUnexamined;
 
     private int examinedEnd;
@@ -84,7 +84,8 @@ final class CompactionBatch {
         if (!outcome.damage().isEmpty()) {
             blockedFinder.onDamage(segment, outcome.damage());
             if (segment.segmentNumber() >= firstUnexamined) {
-                blockedFinder.onDamageAmongDeadEntries(segment, outcome.damage(), outcome.unsure());
+                blockedFinder.onDamageAmongObsoleteEntries(
+                        segment, outcome.damage(), outcome.unsure());
                 examinedEnd = Math.min(examinedEnd, segment.segmentNumber());
             }
         }

@@ -100,7 +100,7 @@ public final class EraseNotes {
         progress = new Progress(carriedOut, now.examinedSegments);
     }
 
-    /** Returns the number of leading segments that are known to hold no replaced entries. */
+    /** Returns the number of leading segments that are known to hold no obsolete entries. */
     int examinedSegments() {
         return progress.examinedSegments;
     }

@@ -48,7 +48,7 @@ final class SegmentReplacer {
      * The result of compacting a segment.
      *
      * @param damage corrupt parts, which were copied to the new file
-     * @param unsure see {@link DeadEntryFinder.Result}
+     * @param unsure see {@link ObsoleteEntryFinder.Result}
      * @param isIndexStale true if the index may refer to events that were removed
      */
     record Outcome(List<DamagedPart> damage, Set<Integer> unsure, boolean isIndexStale) {
@@ -185,26 +185,27 @@ final class SegmentReplacer {
             List<Integer> partitionIds,
             BooleanSupplier isUrgent)
             throws IOException {
-        DeadEntryFinder.Result dead =
+        ObsoleteEntryFinder.Result obsolete =
                 files.features().has(Features.REPLICAS)
-                        ? DeadEntryFinder.in(
+                        ? ObsoleteEntryFinder.in(
                                 PacedReading.search(segment, open(segment), isUrgent),
                                 end,
                                 partitionIds)
-                        : DeadEntryFinder.Result.NOTHING;
+                        : ObsoleteEntryFinder.Result.NOTHING;
         GoneRuns runs =
                 tombstones.hasExpiries()
-                        ? new GoneRuns(id -> !dead.unproven().contains(id), lastVersions)
+                        ? new GoneRuns(id -> !obsolete.unproven().contains(id), lastVersions)
                         : null;
         SegmentEraser eraser =
-                new SegmentEraser(segment, tombstones::erase, dead.offsets()::contains)
+                new SegmentEraser(segment, tombstones::erase, obsolete.offsets()::contains)
                         .expiring(tombstones::expire, runs)
                         .passingDamage()
                         .restingUnless(isUrgent);
         boolean isNeeded =
                 eraser.isNeeded(open(segment), end.dataEnd())
                         || isMostlyUnused(segment, end.dataEnd());
-        return new CompactionPlan(eraser, isNeeded, runs != null && runs.hasRuns(), dead.unsure());
+        return new CompactionPlan(
+                eraser, isNeeded, runs != null && runs.hasRuns(), obsolete.unsure());
     }
 
     /** Returns true if the file is mostly unused space, as after an early roll for compaction. */

@@ -79,7 +79,8 @@ public final class GoneRuns {
     /**
      * Creates an empty plan.
      *
-     * @param partitions selects the partitions that may get runs; all their dead entries are known
+     * @param partitions selects the partitions that may get runs; all their obsolete entries are
+     *     known
      */
     public GoneRuns(IntPredicate partitions, LastVersions lastVersions) {
         this.partitions = partitions;

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * Rewrites a segment into a new file without erased contents. All frames keep their offsets, so
  * indexes and checkpoints stay valid.
  *
- * <p>Dead entries, which are no longer part of their log, may hold unindexed copies of erased
+ * <p>Obsolete entries, which are no longer part of their log, may hold unindexed copies of erased
  * events, so they become fillers. Expired entries become {@link GoneRuns}.
  */
 public final class SegmentEraser {
@@ -55,7 +55,7 @@ public final class SegmentEraser {
 
     private final SegmentId segment;
     private final Predicate<FrameReader> isErased;
-    private final LongPredicate isDead;
+    private final LongPredicate isObsolete;
     private final FrameEraser eraser = new FrameEraser();
     private final FrameEncoder encoder = new FrameEncoder();
     private ByteBuffer batch = newBatch(BATCH_BYTES);
@@ -76,12 +76,13 @@ public final class SegmentEraser {
      * Prepares to rewrite a segment.
      *
      * @param isErased tests whether the reader's current event must be erased
-     * @param isDead tests whether the entry at a file offset is no longer part of its log
+     * @param isObsolete tests whether the entry at a file offset is no longer part of its log
      */
-    public SegmentEraser(SegmentId segment, Predicate<FrameReader> isErased, LongPredicate isDead) {
+    public SegmentEraser(
+            SegmentId segment, Predicate<FrameReader> isErased, LongPredicate isObsolete) {
         this.segment = segment;
         this.isErased = isErased;
-        this.isDead = isDead;
+        this.isObsolete = isObsolete;
     }
 
     /** Makes the rewrite copy corrupt frames unchanged, for a later repair, instead of failing. */
@@ -151,7 +152,7 @@ public final class SegmentEraser {
     /** Adds a frame to the plan. Returns true if the frame has events and all have expired. */
     private boolean addTo(GoneRuns plan, FrameReader frame) throws IOException {
         FrameKind kind = frame.kind();
-        if (isDeadEntry(frame) || kind == FrameKind.FILLER || kind == FrameKind.DURABLE_END) {
+        if (isObsoleteEntry(frame) || kind == FrameKind.FILLER || kind == FrameKind.DURABLE_END) {
             plan.addFreeSpace(frame);
         } else if (plan.isFor(frame.partitionId())
                 && (kind == FrameKind.GONE || isAllExpired(frame))) {
@@ -200,12 +201,12 @@ public final class SegmentEraser {
     }
 
     private boolean changes(FrameReader frame) {
-        return isDeadEntry(frame) || hasErased(frame);
+        return isObsoleteEntry(frame) || hasErased(frame);
     }
 
-    private boolean isDeadEntry(FrameReader frame) {
+    private boolean isObsoleteEntry(FrameReader frame) {
         return frame.kind().isLogEntry()
-                && (isDead.test(frame.fileOffset())
+                && (isObsolete.test(frame.fileOffset())
                         || removedPartitions.contains(frame.partitionId()));
     }
 
@@ -422,7 +423,7 @@ public final class SegmentEraser {
     /** Adds a frame or its replacement to the batch. Returns the end of its contents there. */
     private int put(FrameReader frame, long nowNanos) {
         int length = Math.toIntExact(frame.lengthBytes());
-        if (isDeadEntry(frame) || frame.kind() == FrameKind.FILLER) {
+        if (isObsoleteEntry(frame) || frame.kind() == FrameKind.FILLER) {
             return putHole(frame, /* run= */ null, length);
         }
         if (frame.kind() == FrameKind.GONE) {

@@ -275,7 +275,7 @@ public final class LogFollower<E extends LogFollower.Entry> {
 
     /**
      * Commits the entries up to the next segment's checkpoint, passing each to {@code confirmed},
-     * and drops the rest, which are dead or were copied to that segment. Commits all entries if the
+     * and drops the rest, which were replaced or copied to that segment. Commits all entries if the
      * position is null or does not fit.
      */
     public void endAt(Checkpoint.@Nullable Position position, Consumer<? super E> confirmed) {

@@ -53,7 +53,7 @@ final class FrameComparison {
                         || (ours.kind() == FrameKind.LOST && isOlder)) {
                     hasHole = true;
                 } else if (ours.kind() != FrameKind.CHECKPOINT) {
-                    // A filler may stand for a replaced entry, which was not part of the log.
+                    // A filler may stand for an obsolete entry, which was not part of the log.
                     isSameLog =
                             copyHasFrame
                                     && theirs.kind() == FrameKind.FILLER

@@ -56,7 +56,7 @@ final class RepairEraser implements ColdStorageMover.Eraser {
                     new SegmentEraser(
                             segment,
                             erasuresOf(segment.bucketId())::erase,
-                            /* isDead= */ _ -> false);
+                            /* isObsolete= */ _ -> false);
             long dataEnd = store.dataEnd(segment);
             if (eraser.isNeeded(store.device().openForReading(segment.dataFile()), dataEnd)) {
                 long nowNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());

@@ -212,7 +212,7 @@ public final class RepairPlanner {
     /** Plans the acceptance of a bucket's losses; returns the affected partitions. */
     private Set<Integer> acceptLosses(int bucketId, Instant now) throws IOException {
         if (store.meta().features().contains(Features.REPLICAS)) {
-            new SupersededFrameFinder(view, bucketId, bytesRead)
+            new RepairObsoleteEntryFinder(view, bucketId, bytesRead)
                     .forEachFiller((id, filler) -> patched.add(id.dataFile(), filler));
         }
         DataLossPlanner lossPlan = new DataLossPlanner(view, bucketId, bytesRead, problems::add);

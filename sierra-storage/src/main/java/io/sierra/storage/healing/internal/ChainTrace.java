@@ -134,7 +134,7 @@ final class ChainTrace {
     }
 
     /** Follows the rest of the chain, and adds the missing entries to a patch. */
-    void fetchMissingEntries(EntryFetcher fetcher, SegmentPatch patch) throws IOException {
+    void fetchMissingEntries(EntryFetcher fetcher, HealingPatch patch) throws IOException {
         while (!followIntactEntries()) {
             ChainFragment previous = previousFragment();
             EncodedEntry entry =
@@ -151,7 +151,7 @@ final class ChainTrace {
                             : FrameLocation.NONE;
             patch.add(
                     entry,
-                    new SegmentPatch.Bounds(
+                    new HealingPatch.Bounds(
                             previous == null ? 0 : previous.firstOffset(),
                             offset,
                             FrameLocation.segmentNumber(location) == scan.number()

@@ -103,9 +103,9 @@ final class SegmentHealer implements AutoCloseable {
         requireHealable();
         try (DeviceFile patchFile = device.create(temporaryPath("patch.tmp"))) {
             List<ChainTrace> chains = new ArrayList<>();
-            SegmentPatch patch;
+            HealingPatch patch;
             try (DeviceFile spool = device.create(temporaryPath("spool.tmp"))) {
-                patch = new SegmentPatch(bucket, scan, /* isSealed= */ successor != null, spool);
+                patch = new HealingPatch(bucket, scan, /* isSealed= */ successor != null, spool);
                 for (int id : bucket.partitionIds()) {
                     EntryFetcher fetcher = new EntryFetcher(bucket, donors, id);
                     chains.add(new ChainTrace(bucket, frames, predecessors, endOf(id, fetcher)));

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Yields the events of a bucket's files as compaction will leave them: without replaced log
+ * Yields the events of a bucket's files as compaction will leave them: without obsolete log
  * entries, and with tombstones applied. A tombstone is in the same segment as its events or in a
  * later segment.
  */
@@ -38,16 +38,16 @@ public final class OfflineLogReader {
     private final FrameEraser eraser = new FrameEraser();
     private final ScanProgress progress;
 
-    /** File offsets of the replaced entries in the segments that were examined. */
-    private final Map<SegmentId, Set<Long>> replaced = new HashMap<>();
+    /** File offsets of the obsolete entries in the segments that were examined. */
+    private final Map<SegmentId, Set<Long>> obsolete = new HashMap<>();
 
     public OfflineLogReader(ScanProgress progress) {
         this.progress = progress;
     }
 
-    /** Returns a log entry without its deleted data, or null if the entry was replaced. */
+    /** Returns a log entry without its deleted data, or null if the entry is obsolete. */
     public @Nullable FrameReader interpret(FrameReader frame) {
-        if (replaced.getOrDefault(frame.segment(), Set.of()).contains(frame.fileOffset())) {
+        if (obsolete.getOrDefault(frame.segment(), Set.of()).contains(frame.fileOffset())) {
             return null;
         }
         if (!hidden.concernAny(frame)) {
@@ -116,20 +116,21 @@ public final class OfflineLogReader {
                 hide(examine(segment, log), _ -> 0);
             }
         }
-        ReplacedEntryFinder own = examine(file, logs.stream().flatMap(List::stream).toList());
+        OfflineObsoleteEntryFinder own =
+                examine(file, logs.stream().flatMap(List::stream).toList());
         hide(own, _ -> 0);
-        replaced.put(file.id(), own.replacedOffsets());
+        obsolete.put(file.id(), own.obsoleteOffsets());
     }
 
     /** Prepares the reading of a store's segment. */
     public void begin(StoreFiles store, SegmentFile segment) throws IOException {
         if (store.meta().features().contains(Features.REPLICAS)
-                && !replaced.containsKey(segment.id())) {
+                && !obsolete.containsKey(segment.id())) {
             var _ = examine(store, segment);
         }
     }
 
-    /** Returns the tombstones of a segment, except for those in replaced entries. */
+    /** Returns the tombstones of a segment, except for those in obsolete entries. */
     public static List<Erasure> tombstonesIn(StoreFiles store, SegmentFile segment)
             throws IOException {
         return List.copyOf(
@@ -140,7 +141,7 @@ public final class OfflineLogReader {
         return !hidden.isEmpty();
     }
 
-    private ReplacedEntryFinder examine(
+    private OfflineObsoleteEntryFinder examine(
             StandaloneSegmentFile segment, List<StandaloneSegmentFile> log) throws IOException {
         Optional<List<Position>> nextCheckpoint = Optional.empty();
         for (StandaloneSegmentFile other : log) {
@@ -148,25 +149,26 @@ public final class OfflineLogReader {
                 nextCheckpoint = other.checkpoint();
             }
         }
-        return new ReplacedEntryFinder(
+        return new OfflineObsoleteEntryFinder(
                 segment.scan(segment.path().toString(), progress), nextCheckpoint);
     }
 
-    private ReplacedEntryFinder examine(StoreFiles store, SegmentFile segment) throws IOException {
+    private OfflineObsoleteEntryFinder examine(StoreFiles store, SegmentFile segment)
+            throws IOException {
         SegmentId next = segment.id().next();
         Optional<List<Position>> nextCheckpoint =
                 segment.kind() == SegmentFile.Kind.SEALED && store.device().exists(next.dataFile())
                         ? store.checkpoint(next)
                         : Optional.empty();
         progress.plan(segment.lengthBytes());
-        ReplacedEntryFinder entries =
-                new ReplacedEntryFinder(
+        OfflineObsoleteEntryFinder entries =
+                new OfflineObsoleteEntryFinder(
                         store.scan(segment, /* uncached= */ false, progress), nextCheckpoint);
-        replaced.put(segment.id(), entries.replacedOffsets());
+        obsolete.put(segment.id(), entries.obsoleteOffsets());
         return entries;
     }
 
-    private void hide(ReplacedEntryFinder entries, IntToLongFunction firstNumber) {
+    private void hide(OfflineObsoleteEntryFinder entries, IntToLongFunction firstNumber) {
         for (Erasure tombstone : entries.tombstones()) {
             // Backups of diverged stores have different tombstones with the same number.
             if (tombstone.number() >= firstNumber.applyAsLong(tombstone.partitionId())

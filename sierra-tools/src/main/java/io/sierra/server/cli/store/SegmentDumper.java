@@ -279,7 +279,7 @@ final class SegmentDumper {
         }
     }
 
-    /** A frame dump shows the events of replaced entries, unless they may have been deleted. */
+    /** A frame dump shows the events of obsolete entries, unless they may have been deleted. */
     private boolean printsAsStored() {
         return isFrameDump && !reader.hasTombstones();
     }

@@ -33,7 +33,7 @@ public record SpooledErasures(
                     new SegmentEraser(
                             id,
                             event -> streams.contains(event.streamId()),
-                            /* isDead= */ _ -> false);
+                            /* isObsolete= */ _ -> false);
             if (!streams.isEmpty()
                     && eraser.isNeeded(device.openForReading(id.dataFile()), copy.lengthBytes())) {
                 return true;
@@ -126,7 +126,8 @@ public record SpooledErasures(
     private boolean rewrite(ShardErasures erasures, SegmentCopy copy, Device device, long nowNanos)
             throws IOException {
         SegmentId id = manifest.idOf(copy);
-        SegmentEraser eraser = new SegmentEraser(id, erasures::covers, /* isDead= */ _ -> false);
+        SegmentEraser eraser =
+                new SegmentEraser(id, erasures::covers, /* isObsolete= */ _ -> false);
         if (!copy.damages().isEmpty()) {
             var _ = eraser.passingDamage();
         }

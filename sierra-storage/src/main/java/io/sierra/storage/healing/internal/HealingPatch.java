@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * The new contents of a segment's corrupt ranges. Fetched entries wait in a spool file, because a
  * whole segment may be missing, and are then written to a sparse file at their final offsets.
  */
-final class SegmentPatch {
+final class HealingPatch {
     private static final int MAX_FILLER_BYTES = 256 << 10;
 
     /** In the spool, each entry is preceded by its indexed offset and its length. */
@@ -56,7 +56,7 @@ final class SegmentPatch {
 
     private record PendingRun(LostEntries run, Bounds bounds) {}
 
-    SegmentPatch(HealableBucket bucket, SegmentScan scan, boolean isSealed, DeviceFile spool) {
+    HealingPatch(HealableBucket bucket, SegmentScan scan, boolean isSealed, DeviceFile spool) {
         this.bucket = bucket;
         this.scan = scan;
         this.isSealed = isSealed;

@@ -16,7 +16,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-final class DeadEntryFinderTest {
+final class ObsoleteEntryFinderTest {
     @Test
     void committedEntries_areNotKeptInMemoryDuringTheScan() throws IOException {
         MemoryDevice disk = new MemoryDevice();
@@ -35,7 +35,7 @@ final class DeadEntryFinderTest {
                 store.append(event);
             }
             SegmentId segment = new SegmentId(0, 0, SegmentId.saltOf(store.meta().storeId()));
-            DeadEntryFinder entries = new DeadEntryFinder();
+            ObsoleteEntryFinder entries = new ObsoleteEntryFinder();
 
             try (FrameWalk frames =
                     FrameWalk.ofNewest(

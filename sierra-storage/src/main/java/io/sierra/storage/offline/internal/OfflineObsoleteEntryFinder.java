@@ -19,13 +19,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the entries of a segment that are no longer part of their log, because a later leader
- * replaced them or they were carried over to the next segment. A log's uncommitted tail is kept.
- * Also collects the tombstones among the remaining entries.
+ * Finds the obsolete entries of a segment, which are no longer part of their log, because a later
+ * leader replaced them or they were carried over to the next segment. A log's uncommitted tail is
+ * kept. Also collects the tombstones among the remaining entries.
  */
-final class ReplacedEntryFinder implements LogWalk.Listener {
+final class OfflineObsoleteEntryFinder implements LogWalk.Listener {
     /** File offsets of the entries that the walk has not confirmed. */
-    private final Set<Long> replaced = new HashSet<>();
+    private final Set<Long> obsolete = new HashSet<>();
 
     private final Map<Long, Erasure> tombstones = new TreeMap<>();
     private final @Nullable Map<Integer, Position> ends;
@@ -36,7 +36,7 @@ final class ReplacedEntryFinder implements LogWalk.Listener {
      *
      * @param nextCheckpoint committed positions at the start of the next segment; empty if unknown
      */
-    ReplacedEntryFinder(FrameScan scan, Optional<List<Position>> nextCheckpoint)
+    OfflineObsoleteEntryFinder(FrameScan scan, Optional<List<Position>> nextCheckpoint)
             throws IOException {
         ends =
                 nextCheckpoint
@@ -57,12 +57,12 @@ final class ReplacedEntryFinder implements LogWalk.Listener {
         }
         isAtTail = true;
         walk.endSegment(null);
-        tombstones.keySet().removeAll(replaced);
+        tombstones.keySet().removeAll(obsolete);
     }
 
     @Override
     public void onEntry(FrameReader entry) {
-        replaced.add(entry.fileOffset());
+        obsolete.add(entry.fileOffset());
         Erasure tombstone = Erasure.in(entry);
         if (tombstone != null) {
             tombstones.put(entry.fileOffset(), tombstone);
@@ -76,12 +76,12 @@ final class ReplacedEntryFinder implements LogWalk.Listener {
                         ? ends.getOrDefault(partitionId, Position.none(partitionId))
                         : null;
         if (end == null || end.damaged() || entry.logIndex() <= end.lastLogIndex()) {
-            replaced.remove(entry.fileOffset());
+            obsolete.remove(entry.fileOffset());
         }
     }
 
-    Set<Long> replacedOffsets() {
-        return replaced;
+    Set<Long> obsoleteOffsets() {
+        return obsolete;
     }
 
     Collection<Erasure> tombstones() {

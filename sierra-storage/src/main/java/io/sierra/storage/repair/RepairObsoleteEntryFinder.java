@@ -28,17 +28,17 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the frames near a replica's corrupt ranges that are no longer part of a log, because a
- * leader replaced them or the next segment has a copy. A repair overwrites them with fillers, so
- * that a loss marker neither commits them nor reports them as lost.
+ * Finds the obsolete entries near a replica's corrupt ranges. They are no longer part of a log,
+ * because a leader replaced them or the next segment has a copy. A repair overwrites them with
+ * fillers, so that a loss marker neither commits them nor reports them as lost.
  *
  * <p>A range without a readable header may hide the replacement of an uncommitted entry. If nothing
  * proves that the log continues from that entry, it becomes part of the loss.
  */
-final class SupersededFrameFinder {
+final class RepairObsoleteEntryFinder {
     private final StoreFiles view;
     private final Map<Integer, Log> logs = new HashMap<>();
-    private final List<Frame> superseded = new ArrayList<>();
+    private final List<Frame> obsolete = new ArrayList<>();
     private final Map<SegmentId, List<ByteRange>> hiddenRanges = new HashMap<>();
 
     /** The total size of the corrupt ranges so far that may hide entries of any partition. */
@@ -64,7 +64,7 @@ final class SupersededFrameFinder {
             int damages,
             List<Frame> replaced) {}
 
-    SupersededFrameFinder(StoreFiles view, int bucketId, LongConsumer bytesRead)
+    RepairObsoleteEntryFinder(StoreFiles view, int bucketId, LongConsumer bytesRead)
             throws IOException {
         this.view = view;
         view.partitionIds(bucketId).forEach(id -> logs.put(id, new Log()));
@@ -86,7 +86,7 @@ final class SupersededFrameFinder {
     }
 
     void forEachFiller(BiConsumer<SegmentId, SegmentPatch> action) {
-        for (Frame frame : superseded) {
+        for (Frame frame : obsolete) {
             var fillers = new ReplacementFrameBuilder(frame.segment, frame.range.start());
             fillers.fill(frame.range.end());
             Generated source =
@@ -131,7 +131,7 @@ final class SupersededFrameFinder {
     }
 
     private void discard(Frame frame) {
-        superseded.add(frame);
+        obsolete.add(frame);
         frame.replaced.forEach(this::discard);
     }
 
@@ -273,7 +273,7 @@ final class SupersededFrameFinder {
          */
         void endCarryOver() {
             if (!carried.isEmpty() && mayContinueAfter(carried.getLast())) {
-                carried.forEach(SupersededFrameFinder.this::discard);
+                carried.forEach(RepairObsoleteEntryFinder.this::discard);
             } else {
                 carried.forEach(this::append);
             }
@@ -331,7 +331,7 @@ final class SupersededFrameFinder {
             if (damages == (pending.isEmpty() ? settledDamages : pending.getLast().damages)) {
                 return removed;
             }
-            removed.forEach(SupersededFrameFinder.this::discard);
+            removed.forEach(RepairObsoleteEntryFinder.this::discard);
             return List.of();
         }
 

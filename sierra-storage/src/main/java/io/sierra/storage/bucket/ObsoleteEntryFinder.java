@@ -18,10 +18,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Finds the dead entries in a sealed segment: entries that a later leader replaced, or that were
- * copied to the next segment while uncommitted. No index refers to them. Only replicas have any.
+ * Finds the obsolete entries in a sealed segment: entries that a later leader replaced, or that
+ * were copied to the next segment while uncommitted. No index refers to them. Only replicas have
+ * any.
  */
-final class DeadEntryFinder implements LogWalk.Listener {
+final class ObsoleteEntryFinder implements LogWalk.Listener {
     /** Offsets of the entries not yet seen to be committed, by partition. Usually very few. */
     private final Map<Integer, Set<Long>> offsets = new HashMap<>();
 
@@ -29,22 +30,22 @@ final class DeadEntryFinder implements LogWalk.Listener {
     private boolean hasDamage;
 
     /**
-     * The result of a search for dead entries.
+     * The result of a search for obsolete entries.
      *
-     * @param offsets file offsets of the dead entries
-     * @param unsure partitions in which corruption may hide more dead entries
+     * @param offsets file offsets of the obsolete entries
+     * @param unsure partitions in which corruption may hide more obsolete entries
      * @param unproven the unsure partitions and those with inconsistent logs; none of their entries
-     *     is reported as dead
+     *     is reported as obsolete
      */
     record Result(Set<Long> offsets, Set<Integer> unsure, Set<Integer> unproven) {
         /** The result for a store that is not replicated. */
         static final Result NOTHING = new Result(Set.of(), Set.of(), Set.of());
     }
 
-    /** Scans a segment for dead entries, and closes {@code search}. */
+    /** Scans a segment for obsolete entries, and closes {@code search}. */
     static Result in(FrameSearch search, SegmentEnd end, Collection<Integer> partitionIds)
             throws IOException {
-        DeadEntryFinder entries = new DeadEntryFinder();
+        ObsoleteEntryFinder entries = new ObsoleteEntryFinder();
         LogWalk walk = new LogWalk(partitionIds, entries);
         try (FrameWalk frames = FrameWalk.upTo(search, end.dataEnd())) {
             walk.read(frames);
@@ -80,7 +81,7 @@ final class DeadEntryFinder implements LogWalk.Listener {
 
     @Override
     public void onGap(Gap gap) {
-        offsetsOf(gap.partitionId()).clear(); // after a gap, no entry is provably dead
+        offsetsOf(gap.partitionId()).clear(); // after a gap, no entry is provably obsolete
         withGaps.add(gap.partitionId());
     }
 
@@ -93,7 +94,7 @@ final class DeadEntryFinder implements LogWalk.Listener {
         return offsets.computeIfAbsent(partitionId, _ -> new HashSet<>());
     }
 
-    /** Returns the offsets of the entries that are or may be dead. */
+    /** Returns the offsets of the entries that are or may be obsolete. */
     Set<Long> kept() {
         return offsets.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
     }
