@@ -101,7 +101,8 @@ public record RespReply(char type, String text, List<RespReply> elements) {
                 case '$', '=' -> bulk(type, head);
                 case '*', '~', '>' -> aggregate(type, Integer.parseInt(head));
                 case '%' -> aggregate(type, 2 * Integer.parseInt(head));
-                default -> new RespReply(type, head, List.of());
+                case '+', '-', ':', '_', '#', ',', '(' -> new RespReply(type, head, List.of());
+                default -> throw new AssertionError("no frame begins with " + type);
             };
         }
 

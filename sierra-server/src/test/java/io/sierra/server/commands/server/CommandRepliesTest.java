@@ -2,14 +2,20 @@ package io.sierra.server.commands.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.sierra.server.commands.internal.CommandReplies;
 import io.sierra.server.resp.RespVersion;
+import io.sierra.server.resp.RespWriter;
 import io.sierra.server.spec.CommandSpec;
 import io.sierra.server.spec.CommandTable;
+import io.sierra.server.testing.RespReply;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -37,25 +43,23 @@ class CommandRepliesTest {
     @ParameterizedTest
     @EnumSource
     void docs_useTheRespTypesThatRedisCliRequires(RespVersion version) {
-        ParsedRespReply docs =
-                ParsedRespReply.of(writer -> replies.docs(List.of(), writer), version);
+        RespReply docs = replyOf(writer -> replies.docs(List.of(), writer), version);
 
-        assertThat(docs.entries()).hasSize(table.all().size());
+        assertThat(docs.map()).hasSize(table.all().size());
         assertCommands(docs, version);
     }
 
     @Test
     void docs_forEappend_listItsOptions() {
-        ParsedRespReply docs =
-                ParsedRespReply.of(
-                        writer -> replies.docs(List.of("EAppend"), writer), RespVersion.RESP3);
-        ParsedRespReply append = Objects.requireNonNull(docs.entries().get("eappend"));
-        ParsedRespReply arguments = Objects.requireNonNull(append.entries().get("arguments"));
+        RespReply docs =
+                replyOf(writer -> replies.docs(List.of("EAppend"), writer), RespVersion.RESP3);
+        RespReply append = Objects.requireNonNull(docs.map().get("eappend"));
+        RespReply arguments = Objects.requireNonNull(append.map().get("arguments"));
 
-        assertThat(arguments.children())
-                .map(argument -> argument.entries().get("token"))
+        assertThat(arguments.elements())
+                .map(argument -> argument.map().get("token"))
                 .filteredOn(Objects::nonNull)
-                .map(ParsedRespReply::text)
+                .map(RespReply::text)
                 .containsExactlyInAnyOrder(
                         "PAYLOAD",
                         "METADATA",
@@ -68,12 +72,10 @@ class CommandRepliesTest {
     @ParameterizedTest
     @CsvSource({"eappend, 0.1.0", "client|kill, 0.1.0", "etrim, 0.2.0", "xgroup|create, 0.2.0"})
     void docs_nameTheReleaseThatAddedTheCommand(String name, String release) {
-        ParsedRespReply docs =
-                ParsedRespReply.of(
-                        writer -> replies.docs(List.of(name), writer), RespVersion.RESP3);
+        RespReply docs = replyOf(writer -> replies.docs(List.of(name), writer), RespVersion.RESP3);
 
-        assertThat(docs.children().getLast().entries())
-                .containsEntry("since", new ParsedRespReply('$', release, List.of()));
+        assertThat(docs.elements().getLast().map())
+                .containsEntry("since", new RespReply('$', release, List.of()));
     }
 
     @Test
@@ -85,48 +87,41 @@ class CommandRepliesTest {
 
     @Test
     void docs_ofUnknownCommand_areEmpty() {
-        assertThat(
-                        ParsedRespReply.of(
-                                writer -> replies.docs(List.of("nosuch"), writer),
-                                RespVersion.RESP2))
-                .isEqualTo(new ParsedRespReply('*', "", List.of()));
-        assertThat(
-                        ParsedRespReply.of(
-                                writer -> replies.docs(List.of("nosuch"), writer),
-                                RespVersion.RESP3))
-                .isEqualTo(new ParsedRespReply('%', "", List.of()));
+        assertThat(replyOf(writer -> replies.docs(List.of("nosuch"), writer), RespVersion.RESP2))
+                .isEqualTo(new RespReply('*', "", List.of()));
+        assertThat(replyOf(writer -> replies.docs(List.of("nosuch"), writer), RespVersion.RESP3))
+                .isEqualTo(new RespReply('%', "", List.of()));
     }
 
     @ParameterizedTest
     @EnumSource
     void commandInfo_hasTenElementsOfTheExpectedTypes(RespVersion version) {
-        ParsedRespReply commands = ParsedRespReply.of(replies::commands, version);
+        RespReply commands = replyOf(replies::commands, version);
 
-        assertThat(commands.children()).hasSize(table.all().size());
-        commands.children().forEach(command -> assertInfo(command, version));
+        assertThat(commands.elements()).hasSize(table.all().size());
+        commands.elements().forEach(command -> assertInfo(command, version));
     }
 
     @Test
     void info_describesASubcommandAndReturnsNullForAnUnknownCommand() {
-        ParsedRespReply info =
-                ParsedRespReply.of(
+        RespReply info =
+                replyOf(
                         writer -> replies.info(List.of("CLIENT|ID", "nosuch"), writer),
                         RespVersion.RESP3);
 
-        assertInfo(info.children().getFirst(), RespVersion.RESP3);
-        assertThat(info.children().getFirst().children().getFirst().text()).isEqualTo("client|id");
-        assertThat(info.children().getLast().kind()).isEqualTo('_');
+        assertInfo(info.elements().getFirst(), RespVersion.RESP3);
+        assertThat(info.elements().getFirst().elements().getFirst().text()).isEqualTo("client|id");
+        assertThat(info.elements().getLast().type()).isEqualTo('_');
     }
 
     @Test
     void countAndList_agreeWithTheTable() {
-        ParsedRespReply list = ParsedRespReply.of(replies::list, RespVersion.RESP3);
+        RespReply list = replyOf(replies::list, RespVersion.RESP3);
 
-        assertThat(ParsedRespReply.of(replies::count, RespVersion.RESP3))
-                .isEqualTo(
-                        new ParsedRespReply(':', Integer.toString(table.all().size()), List.of()));
-        assertThat(list.children())
-                .map(ParsedRespReply::text)
+        assertThat(replyOf(replies::count, RespVersion.RESP3))
+                .isEqualTo(new RespReply(':', Integer.toString(table.all().size()), List.of()));
+        assertThat(list.elements())
+                .map(RespReply::text)
                 .containsExactlyElementsOf(table.all().stream().map(CommandSpec::name).toList());
     }
 
@@ -141,71 +136,81 @@ class CommandRepliesTest {
         assertThat(table.find("nosuch|id")).isNull();
     }
 
-    private static void assertCommands(ParsedRespReply commands, RespVersion version) {
+    /** Parses the output of {@code reply}, which must be exactly one frame. */
+    private static RespReply replyOf(Consumer<RespWriter> reply, RespVersion version) {
+        ByteBuf out = Unpooled.buffer();
+        reply.accept(new RespWriter(out, version));
+        List<RespReply> frames = RespReply.parseAll(out.toString(StandardCharsets.ISO_8859_1));
+        assertThat(frames).hasSize(1);
+        return frames.getFirst();
+    }
+
+    private static void assertCommands(RespReply commands, RespVersion version) {
         assertMap(commands, version);
-        commands.entries()
+        commands.map()
                 .forEach((name, docs) -> {
                     assertMap(docs, version);
-                    assertDocs(docs.entries(), version);
+                    assertDocs(docs.map(), version);
                 });
     }
 
-    private static void assertDocs(Map<String, ParsedRespReply> docs, RespVersion version) {
+    private static void assertDocs(Map<String, RespReply> docs, RespVersion version) {
         assertThat(docs).containsKeys("summary", "since", "group", "complexity");
         docs.forEach((key, value) -> {
             switch (key) {
                 case "arguments" -> assertArguments(value, version);
                 case "subcommands" -> assertCommands(value, version);
                 default -> {
-                    assertThat(value.kind()).isEqualTo('$');
+                    assertThat(value.type()).isEqualTo('$');
                     assertThat(value.text()).as(key).isNotEmpty();
                 }
             }
         });
     }
 
-    private static void assertArguments(ParsedRespReply arguments, RespVersion version) {
-        assertThat(arguments.kind()).isEqualTo('*');
-        for (ParsedRespReply argument : arguments.children()) {
+    private static void assertArguments(RespReply arguments, RespVersion version) {
+        assertThat(arguments.type()).isEqualTo('*');
+        for (RespReply argument : arguments.elements()) {
             assertMap(argument, version);
-            Map<String, ParsedRespReply> entries = argument.entries();
+            Map<String, RespReply> entries = argument.map();
             assertThat(entries).containsKeys("name", "type");
             entries.forEach((key, value) -> {
                 switch (key) {
                     case "arguments" -> assertArguments(value, version);
                     case "flags" -> assertFlags(value, version);
                     case "type" -> assertThat(value.text()).isIn(ARGUMENT_TYPES);
-                    default -> assertThat(value.kind()).as(key).isEqualTo('$');
+                    default -> assertThat(value.type()).as(key).isEqualTo('$');
                 }
             });
         }
     }
 
-    private static void assertFlags(ParsedRespReply flags, RespVersion version) {
-        assertThat(flags.kind()).isEqualTo(version == RespVersion.RESP3 ? '~' : '*');
-        assertThat(flags.children())
+    private static void assertFlags(RespReply flags, RespVersion version) {
+        assertThat(flags.type()).isEqualTo(version == RespVersion.RESP3 ? '~' : '*');
+        assertThat(flags.elements())
                 .isNotEmpty()
-                .allSatisfy(flag -> assertThat(flag.kind()).isEqualTo('+'))
+                .allSatisfy(flag -> assertThat(flag.type()).isEqualTo('+'))
                 .allSatisfy(flag -> assertThat(flag.text()).isIn(ARGUMENT_FLAGS));
     }
 
-    private static void assertMap(ParsedRespReply map, RespVersion version) {
-        assertThat(map.kind()).isEqualTo(version == RespVersion.RESP3 ? '%' : '*');
-        for (int i = 0; i < map.children().size(); i += 2) {
-            assertThat(map.children().get(i).kind()).isEqualTo('$');
+    private static void assertMap(RespReply map, RespVersion version) {
+        assertThat(map.type()).isEqualTo(version == RespVersion.RESP3 ? '%' : '*');
+        assertThat(map.map()).as("distinct keys").hasSize(map.elements().size() / 2);
+        for (int i = 0; i < map.elements().size(); i += 2) {
+            assertThat(map.elements().get(i).type()).isEqualTo('$');
         }
     }
 
-    private static void assertInfo(ParsedRespReply command, RespVersion version) {
+    private static void assertInfo(RespReply command, RespVersion version) {
         String set = version == RespVersion.RESP3 ? "~" : "*";
         StringBuilder kinds = new StringBuilder();
-        command.children().forEach(child -> kinds.append(child.kind()));
+        command.elements().forEach(child -> kinds.append(child.type()));
 
         assertThat(kinds).hasToString("$:" + set + ":::" + set + set + set + "*");
         for (int index : new int[] {2, 6}) {
-            assertThat(command.children().get(index).children())
-                    .allSatisfy(word -> assertThat(word.kind()).isEqualTo('+'));
+            assertThat(command.elements().get(index).elements())
+                    .allSatisfy(word -> assertThat(word.type()).isEqualTo('+'));
         }
-        command.children().getLast().children().forEach(sub -> assertInfo(sub, version));
+        command.elements().getLast().elements().forEach(sub -> assertInfo(sub, version));
     }
 }
