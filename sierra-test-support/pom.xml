@@ -10,7 +10,7 @@
   </parent>
   <artifactId>sierra-test-support</artifactId>
   <name>SierraDB test support</name>
-  <description>Test tiers, seeds and log capture for the tests of all modules. A fixture that uses product classes belongs in the module of those classes.</description>
+  <description>Test tiers, seeds, log capture, server processes and a proxy for the tests of all modules. A fixture that uses product classes belongs in the module of those classes.</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>

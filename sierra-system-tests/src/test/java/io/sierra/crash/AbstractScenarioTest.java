@@ -16,8 +16,8 @@ abstract class AbstractScenarioTest {
 
     @BeforeAll
     static void makeServersStartQuickly() throws Exception {
-        System.setProperty(ServerProcess.SHORT_RUN, "true");
-        ServerProcess.createCdsArchive(Path.of("..").toRealPath());
+        System.setProperty(ScenarioScale.SHORT_RUN, "true");
+        ScenarioServerLauncher.createCdsArchive(Path.of("..").toRealPath());
     }
 
     final void run(String name, int rounds) throws Exception {

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.sierra.client.SierraClient;
 import io.sierra.crash.ShopReadModelChecker.ReadModel;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
+import io.sierra.testing.TcpProxy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -77,9 +78,9 @@ final class ApplicationUpgradeScenario implements AutoCloseable {
         this.cluster = cluster;
         this.database = database;
         this.model = new ShopReadModelChecker(database);
-        this.databaseProxy = new TcpProxy(database.address());
+        this.databaseProxy = TcpProxy.to(database.address());
         for (ClusterNode node : cluster.nodes()) {
-            nodeProxies.add(new TcpProxy(node.address()));
+            nodeProxies.add(TcpProxy.to(node.address()));
         }
     }
 
@@ -167,8 +168,8 @@ final class ApplicationUpgradeScenario implements AutoCloseable {
             }
             case KILL_DATABASE -> database.crash();
             case LOCK_TABLE -> model.lock(LOCK_SECONDS);
-            case SILENCE_DATABASE -> databaseProxy.silence();
-            case SILENCE_NODES -> nodeProxies.forEach(TcpProxy::silence);
+            case SILENCE_DATABASE -> databaseProxy.blackhole();
+            case SILENCE_NODES -> nodeProxies.forEach(TcpProxy::blackhole);
             case REBUILD -> {
                 model.check(model.readModel(), export()); // a rebuild would hide earlier errors
                 model.addStaleRow();

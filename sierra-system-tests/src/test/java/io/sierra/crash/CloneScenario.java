@@ -7,6 +7,7 @@ import io.sierra.crash.StoreUnderTest.StoreLayout;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.clone.internal.CloneDirectory;
 import io.sierra.storage.internal.CloneId;
+import io.sierra.testing.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,6 +3,7 @@ package io.sierra.crash;
 import static io.sierra.crash.InvariantViolation.require;
 
 import io.sierra.storage.SegmentCodec;
+import io.sierra.testing.ServerProcess;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -37,7 +38,8 @@ final class ClusterNode implements AutoCloseable {
         this.settings = new HashMap<>(settings);
         this.settings.put("SIERRA_NODE_INDEX", Integer.toString(index));
         this.settings.put("SIERRA_NETWORK_CLUSTER_ADDRESS", NodeLocation.text(place.peers()));
-        this.settings.put(ServerProcess.CLIENT_ADDRESS, NodeLocation.text(place.clients()));
+        this.settings.put(
+                ScenarioServerLauncher.CLIENT_ADDRESS, NodeLocation.text(place.clients()));
     }
 
     /** Selects the server version for later starts, by its project directory. */
@@ -89,7 +91,7 @@ final class ClusterNode implements AutoCloseable {
         run.count("starts", 1);
         Map<String, String> all = run.withCodec(settings);
         all.putAll(settingsOfProgram);
-        server = new ServerProcess(program, data(), place.limits(), all, logFile);
+        server = ScenarioServerLauncher.launch(program, data(), place.limits(), all, logFile);
     }
 
     /**
@@ -99,9 +101,10 @@ final class ClusterNode implements AutoCloseable {
      */
     void startStandalone(Map<String, String> shape) throws IOException, InterruptedException {
         Map<String, String> standalone = new HashMap<>(shape);
-        standalone.put(ServerProcess.CLIENT_ADDRESS, NodeLocation.text(place.clients()));
+        standalone.put(ScenarioServerLauncher.CLIENT_ADDRESS, NodeLocation.text(place.clients()));
         run.count("starts", 1);
-        server = new ServerProcess(program, data(), place.limits(), standalone, logFile);
+        server =
+                ScenarioServerLauncher.launch(program, data(), place.limits(), standalone, logFile);
         awaitReady();
     }
 
@@ -141,7 +144,7 @@ final class ClusterNode implements AutoCloseable {
 
     /** Runs a {@code sierradb} subcommand, which must succeed. */
     void tool(String... arguments) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(ServerProcess.program(program));
+        List<String> command = new ArrayList<>(ScenarioServerLauncher.program(program));
         command.addAll(List.of(arguments));
         ShellCommandRunner.run(command.toArray(String[]::new));
     }

@@ -8,6 +8,7 @@ import io.sierra.cluster.ClusterStatus;
 import io.sierra.crash.AppendAttempt.Outcome;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import io.sierra.server.info.ClusterInfo;
+import io.sierra.testing.LoadAwareDeadline;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -193,8 +194,8 @@ final class ClusterUnderTest implements AutoCloseable {
 
     /** Returns the cluster status as a node reports it, or null if the node does not reply. */
     @Nullable ClusterStatus status(ClusterNode node) {
-        try (RespConnection connection =
-                new RespConnection(node.address(), STATUS_TIMEOUT_MILLIS)) {
+        try (ScenarioConnection connection =
+                new ScenarioConnection(node.address(), STATUS_TIMEOUT_MILLIS)) {
             RespValue reply = connection.call("INFO", "cluster");
             return ClusterInfo.parse(reply.toString()).orElse(null);
         } catch (IOException _) {

@@ -7,6 +7,7 @@ import io.sierra.client.resp.RespValue.Failed;
 import io.sierra.crash.AppendAttempt.Outcome;
 import io.sierra.crash.AppendAttempt.Position;
 import io.sierra.crash.AppendAttempt.SentEvent;
+import io.sierra.testing.LoadAwareDeadline;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,6 +6,7 @@ import static io.sierra.crash.InvariantViolation.requireWithin;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
+import io.sierra.testing.LoadAwareDeadline;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -275,7 +276,8 @@ final class ConsumerGroupScenario {
     }
 
     private boolean isDone(ClusterNode node, String stream) {
-        try (RespConnection connection = new RespConnection(node.address(), TIMEOUT_MILLIS)) {
+        try (ScenarioConnection connection =
+                new ScenarioConnection(node.address(), TIMEOUT_MILLIS)) {
             if (!(connection.call("XINFO", "GROUPS", stream) instanceof RespValue.Array groups)) {
                 return false;
             }

@@ -7,6 +7,7 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Failed;
 import io.sierra.client.resp.RespValue.Push;
 import io.sierra.crash.AppendAttempt.Outcome;
+import io.sierra.testing.LoadAwareDeadline;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -50,8 +51,8 @@ final class ConsumerGroupWorkload implements AutoCloseable {
     private void work(int firstNode) {
         try {
             for (int i = firstNode; !closed; i++) {
-                try (RespConnection server =
-                        new RespConnection(nodes.get(i % nodes.size()), TIMEOUT_MILLIS)) {
+                try (ScenarioConnection server =
+                        new ScenarioConnection(nodes.get(i % nodes.size()), TIMEOUT_MILLIS)) {
                     receive(server);
                 } catch (IOException e) {
                     lastRejection = e.toString();
@@ -65,7 +66,7 @@ final class ConsumerGroupWorkload implements AutoCloseable {
         }
     }
 
-    private void receive(RespConnection server) throws IOException {
+    private void receive(ScenarioConnection server) throws IOException {
         List<Object> words = new ArrayList<>(List.of("EPSUB", "*", "FROM", 0, "WINDOW", WINDOW));
         words.addAll(List.of("WITH", "GROUP", NAME, "HEARTBEAT", HEARTBEAT_MILLIS));
         server.sendOnly(words.toArray());
@@ -131,7 +132,7 @@ final class ConsumerGroupWorkload implements AutoCloseable {
 
     private void delete() throws IOException, InterruptedException {
         LoadAwareDeadline deadline = new LoadAwareDeadline(WAIT_TIMEOUT_SECONDS);
-        try (RespConnection server = new RespConnection(nodes.getFirst())) {
+        try (ScenarioConnection server = new ScenarioConnection(nodes.getFirst())) {
             while (server.call("EGROUP", NAME, "DELETE") instanceof Failed rejection
                     && !rejection.code().equals("NOTFOUND")) {
                 require(

@@ -6,6 +6,8 @@ import static io.sierra.crash.InvariantViolation.requireWithin;
 import io.sierra.client.resp.RespValue;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import io.sierra.storage.backup.LastBackup;
+import io.sierra.testing.LoadAwareDeadline;
+import io.sierra.testing.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -191,7 +193,7 @@ final class ContinuousBackupScenario implements AutoCloseable {
     }
 
     private ProcessBuilder tool(String... arguments) throws IOException {
-        ProcessBuilder builder = new ProcessBuilder(ServerProcess.program(run.home()));
+        ProcessBuilder builder = new ProcessBuilder(ScenarioServerLauncher.program(run.home()));
         builder.command().addAll(List.of(arguments));
         builder.environment().keySet().removeIf(name -> name.matches("(AWS|SIERRA)_.*"));
         builder.environment().putAll(bucket.server().environment());
@@ -226,7 +228,7 @@ final class ContinuousBackupScenario implements AutoCloseable {
         require(!point.isAfter(time), "the recovery point is too late");
         ShellCommandRunner.run(tool("verify", "--dir", data.toString()));
         try (ServerProcess server =
-                new ServerProcess(
+                ScenarioServerLauncher.launch(
                         run.home(), data, "", Map.of(), run.directory().resolve("restored.log"))) {
             require(server.awaitReady(), "the restored store does not start: %s", server.log());
             try (FailoverClient client =

@@ -28,7 +28,7 @@ final class CorruptReadChecker {
      */
     static String check(StoreUnderTest store, int partitions, int buckets) throws IOException {
         CorruptReadChecker reads = new CorruptReadChecker(buckets);
-        try (RespConnection server = new RespConnection(store.server().address())) {
+        try (ScenarioConnection server = new ScenarioConnection(store.server().address())) {
             reads.getAll(store, server);
             for (int partition = 0; partition < partitions; partition++) {
                 reads.scan(server, partition);
@@ -40,7 +40,7 @@ final class CorruptReadChecker {
                 .formatted(reads.answered, reads.rejected, reads.rejection);
     }
 
-    private void getAll(StoreUnderTest store, RespConnection server) throws IOException {
+    private void getAll(StoreUnderTest store, ScenarioConnection server) throws IOException {
         int unanswered = 0;
         for (AppendAttempt attempt : store.ledger().with(Outcome.STORED)) {
             for (int i = 0; i < attempt.events().size(); i++) {
@@ -84,7 +84,7 @@ final class CorruptReadChecker {
         rejection = ((Failed) reply).message();
     }
 
-    private void scan(RespConnection server, int partition) throws IOException {
+    private void scan(ScenarioConnection server, int partition) throws IOException {
         RespValue reply = server.call("EPSCAN", partition, "-", "+", "COUNT", 1_000_000);
         if (!(reply instanceof Dictionary)) {
             checkRejection(reply, partition);

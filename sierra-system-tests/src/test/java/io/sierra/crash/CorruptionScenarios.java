@@ -5,6 +5,7 @@ import static io.sierra.crash.InvariantViolation.require;
 import io.sierra.client.resp.RespValue;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import io.sierra.storage.SegmentCodec;
+import io.sierra.testing.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -205,7 +206,7 @@ final class CorruptionScenarios {
     }
 
     private void requireRejectedAppend(Set<Integer> failed) throws IOException {
-        try (RespConnection server = new RespConnection(store.server().address())) {
+        try (ScenarioConnection server = new ScenarioConnection(store.server().address())) {
             for (int i = 0; i < SHAPE.partitions() * 8; i++) {
                 java.util.UUID key = new java.util.UUID(i, (long) i << 46);
                 RespValue reply =

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Dictionary;
+import io.sierra.testing.LoadAwareDeadline;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

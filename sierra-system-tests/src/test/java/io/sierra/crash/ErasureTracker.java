@@ -51,7 +51,7 @@ final class ErasureTracker {
     }
 
     /** Erases random streams until the connection closes or {@code stop} is due. */
-    void run(RespConnection server, PipelinedWriter.StopCondition stop)
+    void run(ScenarioConnection server, PipelinedWriter.StopCondition stop)
             throws IOException, InterruptedException {
         while (!stop.isDue()) {
             List<Map.Entry<String, UUID>> streams = List.copyOf(ledger.streams().entrySet());
@@ -63,7 +63,7 @@ final class ErasureTracker {
         }
     }
 
-    private void erase(RespConnection server, String stream, UUID key) throws IOException {
+    private void erase(ScenarioConnection server, String stream, UUID key) throws IOException {
         var _ = onSent(stream);
         RespValue reply = server.call("EERASE", stream, "-", "+", "PARTITION_KEY", key);
         if (reply instanceof Dictionary answer) {
@@ -97,7 +97,7 @@ final class ErasureTracker {
     }
 
     /** Waits until the server reports that no node has an erasure waiting for compaction. */
-    void awaitCompaction(RespConnection server) throws IOException, InterruptedException {
+    void awaitCompaction(ScenarioConnection server) throws IOException, InterruptedException {
         requireWithin(
                 WAIT_TIMEOUT_SECONDS,
                 () ->
@@ -112,7 +112,7 @@ final class ErasureTracker {
                 && waiting == 0;
     }
 
-    private static RespValue report(RespConnection server) {
+    private static RespValue report(ScenarioConnection server) {
         try {
             return server.call("EERASED");
         } catch (IOException e) {

@@ -4,6 +4,7 @@ import static io.sierra.crash.InvariantViolation.require;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.reply.ErrorCode;
+import io.sierra.testing.LoadAwareDeadline;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
@@ -32,7 +33,7 @@ final class FailoverClient implements AutoCloseable {
     private int timeoutsInARow;
     private int node;
     private long connections;
-    private @Nullable RespConnection connection;
+    private @Nullable ScenarioConnection connection;
 
     /**
      * Creates a client, which connects on first use.
@@ -94,10 +95,10 @@ final class FailoverClient implements AutoCloseable {
     /** Sends commands in one pipeline. A command that gets no reply has an unknown outcome. */
     void callAll(List<Object[]> commands, ReplyHandler handler) throws InterruptedException {
         try {
-            RespConnection open = connection;
+            ScenarioConnection open = connection;
             if (open == null) {
                 int doublings = Math.min(timeoutsInARow / TIMEOUTS_PER_DOUBLING, MAX_DOUBLINGS);
-                open = new RespConnection(nodes.get(node), timeoutMillis << doublings);
+                open = new ScenarioConnection(nodes.get(node), timeoutMillis << doublings);
                 connection = open;
                 connections++;
             }

@@ -352,7 +352,7 @@ final class FeatureActivationScenario implements AutoCloseable {
     }
 
     private static RespValue call(ClusterNode node, Object... words) {
-        try (RespConnection connection = new RespConnection(node.address())) {
+        try (ScenarioConnection connection = new ScenarioConnection(node.address())) {
             return connection.call(words);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -4,6 +4,7 @@ import static io.sierra.crash.InvariantViolation.require;
 
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import io.sierra.storage.SegmentCodec;
+import io.sierra.testing.ServerProcess;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -35,7 +36,7 @@ final class FileLimitScenarios {
             store.start();
             store.startLoad();
             store.awaitProgress(30);
-            List<RespConnection> connections = openConnections(store.server().address());
+            List<ScenarioConnection> connections = openConnections(store.server().address());
             run.log("%d of %d connections got in", connections.size(), CONNECTIONS);
             store.awaitProgress(30);
             TimeUnit.MILLISECONDS.sleep(LOAD_MILLIS);
@@ -45,7 +46,7 @@ final class FileLimitScenarios {
                 String state = store.info("persistence", "bucket_" + bucket);
                 require(state.contains("state=writable"), "bucket: %s", state);
             }
-            connections.forEach(RespConnection::close);
+            connections.forEach(ScenarioConnection::close);
             store.check(true);
             store.loadFor(LOAD_MILLIS);
             store.check(true);
@@ -87,11 +88,12 @@ final class FileLimitScenarios {
     }
 
     /** Opens connections until the server stops accepting them. */
-    private static List<RespConnection> openConnections(InetSocketAddress address) {
-        List<RespConnection> connections = new ArrayList<>();
+    private static List<ScenarioConnection> openConnections(InetSocketAddress address) {
+        List<ScenarioConnection> connections = new ArrayList<>();
         for (int i = 0; i < CONNECTIONS; i++) {
             try {
-                connections.add(new RespConnection(address, (int) TimeUnit.SECONDS.toMillis(1)));
+                connections.add(
+                        new ScenarioConnection(address, (int) TimeUnit.SECONDS.toMillis(1)));
             } catch (IOException _) {
                 if (i - connections.size() > 3) {
                     return connections; // the server accepts no more

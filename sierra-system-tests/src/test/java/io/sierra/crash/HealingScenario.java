@@ -10,6 +10,7 @@ import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameWalk;
+import io.sierra.testing.LoadAwareDeadline;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -44,7 +45,7 @@ final class HealingScenario {
     }
 
     static void run(ScenarioContext run) throws IOException, InterruptedException {
-        if (Boolean.getBoolean(ServerProcess.SHORT_RUN)) {
+        if (Boolean.getBoolean(ScenarioScale.SHORT_RUN)) {
             run.setCodec(SegmentCodec.NONE); // saves the wait for the first compressed segment
         }
         for (int left = run.rounds(); left > 0; left -= MAX_ROUNDS_PER_CLUSTER) {
@@ -66,7 +67,7 @@ final class HealingScenario {
         for (int round = 0; round < rounds; round++) {
             long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(ROUND_SECONDS);
             corruptAndAwaitHealing(nodes.get(run.random().nextInt(nodes.size())));
-            if (!Boolean.getBoolean(ServerProcess.SHORT_RUN)) {
+            if (!Boolean.getBoolean(ScenarioScale.SHORT_RUN)) {
                 TimeUnit.NANOSECONDS.sleep(end - System.nanoTime());
             }
             cluster.requireNoViolation();

@@ -1,5 +1,6 @@
 package io.sierra.crash;
 
+import io.sierra.testing.LoadAwareDeadline;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;

@@ -3,6 +3,7 @@ package io.sierra.crash;
 import static io.sierra.crash.InvariantViolation.require;
 
 import io.sierra.crash.StoreUnderTest.StoreLayout;
+import io.sierra.testing.LoadAwareDeadline;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -107,7 +108,7 @@ final class KafkaConnectScenario {
 
     /** A short run kills only the worker, so one node suffices. */
     private static boolean isShortRun() {
-        return Boolean.getBoolean(ServerProcess.SHORT_RUN);
+        return Boolean.getBoolean(ScenarioScale.SHORT_RUN);
     }
 
     private void runRounds(NumberedEventWriter writer, int events)

@@ -55,7 +55,7 @@ final class KafkaUnderTest implements AutoCloseable {
     }
 
     private static void unpackPlugin(ScenarioContext run) throws IOException {
-        Path build = ServerProcess.buildOf(run.home(), "sierra-kafka-connect");
+        Path build = ScenarioServerLauncher.buildOf(run.home(), "sierra-kafka-connect");
         Path archive;
         try (Stream<Path> files = Files.list(build)) {
             archive =
@@ -100,7 +100,7 @@ final class KafkaUnderTest implements AutoCloseable {
         settings.put("key.converter", "org.apache.kafka.connect.storage.StringConverter");
         settings.put("value.converter", "org.apache.kafka.connect.converters.ByteArrayConverter");
         settings.put("exactly.once.support", exactlyOnce ? "required" : "requested");
-        if (Boolean.getBoolean(ServerProcess.SHORT_RUN)) {
+        if (Boolean.getBoolean(ScenarioScale.SHORT_RUN)) {
             // A starting worker waits for open transactions in the shared topic to time out.
             settings.put("offsets.storage.topic", "sierra-offsets");
         }

@@ -105,7 +105,7 @@ final class LanguageClientChecks {
         String replica = driver.own("replica-@");
         List<String> option = List.of("ESCAN", "CONSISTENT");
         try (CommandProxy proxy = new CommandProxy(List.of(server))) {
-            proxy.redirect(
+            proxy.redirectStreams(
                     Map.of(
                             option,
                             "UNKNOWN",
@@ -115,7 +115,7 @@ final class LanguageClientChecks {
                             replica));
             DriverJob job = driver.start(proxy.address(), "decide nothing 1 leader-@");
             proxy.await("ESCAN", 3);
-            proxy.redirect(Map.of(option, "UNKNOWN", List.of("ESCAN", leader), replica));
+            proxy.redirectStreams(Map.of(option, "UNKNOWN", List.of("ESCAN", leader), replica));
             proxy.await("ESCAN", proxy.count("ESCAN") + 3);
             call("EAPPEND leader-@ Other"); // the replica never catches up completely
             start("append replica-@ any 2").returns("2");
@@ -254,7 +254,7 @@ final class LanguageClientChecks {
     }
 
     private void call(String command) throws IOException {
-        try (RespConnection connection = new RespConnection(server)) {
+        try (ScenarioConnection connection = new ScenarioConnection(server)) {
             RespValue reply = connection.call((Object[]) driver.own(command).split(" ", -1));
             require(!(reply instanceof RespValue.Failed), "%s: %s", driver.own(command), reply);
         }

@@ -79,7 +79,7 @@ final class PipelinedWriter {
     }
 
     /** Retries the absent attempts, then appends until disconnected or {@code stop} is due. */
-    void run(RespConnection server, List<AppendAttempt> absent, StopCondition stop)
+    void run(ScenarioConnection server, List<AppendAttempt> absent, StopCondition stop)
             throws IOException, InterruptedException {
         lastRejection = null;
         for (AppendAttempt attempt : absent) {
@@ -104,7 +104,7 @@ final class PipelinedWriter {
         return attempt.events().getFirst().stream().startsWith(name + "-");
     }
 
-    private int sendBatch(RespConnection server) throws IOException {
+    private int sendBatch(ScenarioConnection server) throws IOException {
         planned = new StreamLengthModel();
         int size = 1 + random.nextInt(MAX_PIPELINE);
         for (int i = 0; i < size; i++) {
@@ -164,7 +164,7 @@ final class PipelinedWriter {
         return EventContentGenerator.newId(random, random.nextInt(100) < profile.largeShare());
     }
 
-    private void send(RespConnection server, AppendAttempt attempt) throws IOException {
+    private void send(ScenarioConnection server, AppendAttempt attempt) throws IOException {
         server.send(reply -> checkReply(attempt, reply), attempt.command());
     }
 
@@ -230,7 +230,7 @@ final class PipelinedWriter {
     }
 
     /** Sends ESVER, whose reply must reflect every append acknowledged before it. */
-    private void sendVersionQuery(RespConnection server) throws IOException {
+    private void sendVersionQuery(ScenarioConnection server) throws IOException {
         int key = random.nextInt(KEYS);
         String stream = stream(key, random.nextInt(STREAMS_PER_KEY));
         server.send(
@@ -249,7 +249,8 @@ final class PipelinedWriter {
                 keys.get(key));
     }
 
-    private void sendOtherContent(RespConnection server, AppendAttempt stored) throws IOException {
+    private void sendOtherContent(ScenarioConnection server, AppendAttempt stored)
+            throws IOException {
         SentEvent event = stored.events().getFirst();
         server.send(
                 reply ->
@@ -266,7 +267,7 @@ final class PipelinedWriter {
                 stored.partitionKey());
     }
 
-    private void sendOversized(RespConnection server) throws IOException {
+    private void sendOversized(ScenarioConnection server) throws IOException {
         SentEvent event = new SentEvent(newId(), stream(0, 0), "any");
         AppendAttempt attempt = new AppendAttempt(keys.getFirst(), List.of(event));
         ledger.add(attempt);

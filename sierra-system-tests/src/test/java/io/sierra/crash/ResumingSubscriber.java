@@ -5,6 +5,7 @@ import static io.sierra.crash.InvariantViolation.require;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Failed;
 import io.sierra.client.resp.RespValue.Push;
+import io.sierra.testing.LoadAwareDeadline;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -53,7 +54,7 @@ final class ResumingSubscriber implements AutoCloseable {
 
     private volatile List<InetSocketAddress> servers = List.of();
     private volatile boolean closed;
-    private volatile @Nullable RespConnection current;
+    private volatile @Nullable ScenarioConnection current;
     private volatile @Nullable RuntimeException failure;
 
     private record ReceivedEvent(String name, UUID id) {}
@@ -101,7 +102,7 @@ final class ResumingSubscriber implements AutoCloseable {
                     continue;
                 }
                 InetSocketAddress next = known.get(i % known.size());
-                try (RespConnection server = new RespConnection(next, timeoutMillis)) {
+                try (ScenarioConnection server = new ScenarioConnection(next, timeoutMillis)) {
                     current = server;
                     if (!closed) {
                         receive(server);
@@ -118,7 +119,7 @@ final class ResumingSubscriber implements AutoCloseable {
         }
     }
 
-    private void receive(RespConnection server) throws IOException {
+    private void receive(ScenarioConnection server) throws IOException {
         server.sendOnly(command().toArray());
         long events = 0;
         while (true) {
@@ -239,7 +240,7 @@ final class ResumingSubscriber implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        RespConnection open = current;
+        ScenarioConnection open = current;
         if (open != null) {
             open.close();
         }

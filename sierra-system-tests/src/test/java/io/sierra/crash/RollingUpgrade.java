@@ -73,7 +73,8 @@ final class RollingUpgrade {
         }
         cluster.awaitMembers();
         MixedVersionChecker mix;
-        try (RespConnection server = new RespConnection(cluster.nodes().getFirst().address())) {
+        try (ScenarioConnection server =
+                new ScenarioConnection(cluster.nodes().getFirst().address())) {
             mix = new MixedVersionChecker(run.nodes(), VersionGatedRecordType.unknownTo(server));
         }
         RollingUpgrade upgrade = new RollingUpgrade(run, release, cluster, mix);
@@ -245,7 +246,8 @@ final class RollingUpgrade {
     private void finish(ConsumerGroupWorkload group) throws IOException, InterruptedException {
         cluster.stopLoad();
         group.finish(cluster.ledger());
-        try (RespConnection server = new RespConnection(shuffledNodes().getFirst().address())) {
+        try (ScenarioConnection server =
+                new ScenarioConnection(shuffledNodes().getFirst().address())) {
             cluster.erased().awaitCompaction(server);
         }
         cluster.check(false);

@@ -7,10 +7,13 @@ import io.sierra.testing.TestScale;
  * bin/crash-test} and exhaustive JUnit runs use the full size.
  */
 final class ScenarioScale {
+    /** System property for JUnit runs: disables the optimizing compiler, and shortens scenarios. */
+    static final String SHORT_RUN = "sierra.shortRun";
+
     private ScenarioScale() {}
 
     static boolean isSample() {
-        return Boolean.getBoolean(ServerProcess.SHORT_RUN) && !TestScale.isExhaustive();
+        return Boolean.getBoolean(SHORT_RUN) && !TestScale.isExhaustive();
     }
 
     static int choose(int sample, int full) {

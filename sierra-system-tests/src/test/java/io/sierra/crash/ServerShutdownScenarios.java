@@ -3,6 +3,7 @@ package io.sierra.crash;
 import static io.sierra.crash.InvariantViolation.require;
 
 import io.sierra.crash.StoreUnderTest.StoreLayout;
+import io.sierra.testing.ServerProcess;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 

@@ -4,6 +4,7 @@ import static io.sierra.crash.InvariantViolation.require;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Dictionary;
+import io.sierra.testing.LoadAwareDeadline;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

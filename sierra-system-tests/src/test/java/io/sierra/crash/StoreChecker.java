@@ -7,6 +7,7 @@ import io.sierra.client.resp.RespValue.Dictionary;
 import io.sierra.crash.AppendAttempt.Outcome;
 import io.sierra.crash.AppendAttempt.Position;
 import io.sierra.crash.AppendAttempt.SentEvent;
+import io.sierra.testing.LoadAwareDeadline;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -78,7 +79,7 @@ final class StoreChecker {
             InetSocketAddress address, Set<Integer> offlinePartitions, boolean thoroughly)
             throws IOException {
         problems.clear();
-        try (RespConnection server = new RespConnection(address)) {
+        try (ScenarioConnection server = new ScenarioConnection(address)) {
             scanPartitions(server, offlinePartitions);
             requireNoProblems(problems);
             for (AppendAttempt attempt : ledger.attempts()) {
@@ -107,7 +108,7 @@ final class StoreChecker {
         return model;
     }
 
-    private void scanPartitions(RespConnection server, Set<Integer> offlinePartitions)
+    private void scanPartitions(ScenarioConnection server, Set<Integer> offlinePartitions)
             throws IOException {
         byId = new HashMap<>();
         partitions = new ArrayList<>();
@@ -134,7 +135,7 @@ final class StoreChecker {
         }
     }
 
-    private void requireOffline(RespConnection server, int partition) throws IOException {
+    private void requireOffline(ScenarioConnection server, int partition) throws IOException {
         RespValue reply = server.call("EPSCAN", partition, "-", "+");
         expect(
                 reply instanceof RespValue.Failed failed
@@ -147,7 +148,7 @@ final class StoreChecker {
 
     /** Reads a whole stream or partition, with random page sizes. */
     private List<StoredEvent> scan(
-            RespConnection server, String command, Object name, @Nullable UUID key)
+            ScenarioConnection server, String command, Object name, @Nullable UUID key)
             throws IOException {
         List<StoredEvent> events = new ArrayList<>();
         boolean more = true;
@@ -234,7 +235,7 @@ final class StoreChecker {
         }
     }
 
-    private void checkStreams(RespConnection server) throws IOException {
+    private void checkStreams(ScenarioConnection server) throws IOException {
         Map<String, List<StoredEvent>> streams = new HashMap<>();
         for (List<StoredEvent> partition : partitions) {
             partition.stream()
@@ -257,7 +258,7 @@ final class StoreChecker {
         }
     }
 
-    private void checkIds(RespConnection server, boolean thoroughly) throws IOException {
+    private void checkIds(ScenarioConnection server, boolean thoroughly) throws IOException {
         List<AppendAttempt> attempts = ledger.attempts();
         List<AppendAttempt> chosen =
                 new ArrayList<>(attempts.subList(checkedAttempts, attempts.size()));
@@ -300,7 +301,7 @@ final class StoreChecker {
     }
 
     /** Returns a command's integer reply, or -1 for null. Retries while there is no leader. */
-    private static long latest(RespConnection server, Object... command) throws IOException {
+    private static long latest(ScenarioConnection server, Object... command) throws IOException {
         LoadAwareDeadline deadline = new LoadAwareDeadline(WAIT_TIMEOUT_SECONDS);
         RespValue reply = server.call(command);
         while (reply instanceof RespValue.Failed rejection

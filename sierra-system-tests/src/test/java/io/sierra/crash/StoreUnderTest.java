@@ -5,6 +5,7 @@ import static io.sierra.crash.InvariantViolation.requireWithin;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.crash.AppendAttempt.Outcome;
+import io.sierra.testing.ServerProcess;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -102,7 +103,7 @@ final class StoreUnderTest implements AutoCloseable {
 
     /** Waits for compaction, stops the server, and checks that no erased payload is on disk. */
     void requireErased() throws IOException, InterruptedException {
-        try (RespConnection connection = new RespConnection(server().address())) {
+        try (ScenarioConnection connection = new ScenarioConnection(server().address())) {
             erased.awaitCompaction(connection);
         }
         terminate();
@@ -133,7 +134,8 @@ final class StoreUnderTest implements AutoCloseable {
     ServerProcess launch() throws IOException {
         run.count("starts", 1);
         ServerProcess started =
-                new ServerProcess(run.home(), data, limits, run.withCodec(settings), logFile);
+                ScenarioServerLauncher.launch(
+                        run.home(), data, limits, run.withCodec(settings), logFile);
         server = started;
         return started;
     }
@@ -165,17 +167,17 @@ final class StoreUnderTest implements AutoCloseable {
                             .filter(a -> writer.owns(a) || (first && PipelinedWriter.isShared(a)))
                             .toList();
             run.count("retried", own.size());
-            RespConnection connection = new RespConnection(address);
+            ScenarioConnection connection = new ScenarioConnection(address);
             load.add(Thread.ofPlatform().start(() -> write(writer, connection, own)));
         }
         if (isErasing) {
-            RespConnection connection = new RespConnection(address);
+            ScenarioConnection connection = new ScenarioConnection(address);
             load.add(Thread.ofPlatform().start(() -> erase(connection)));
         }
         checked = false;
     }
 
-    private void erase(RespConnection connection) {
+    private void erase(ScenarioConnection connection) {
         try (connection) {
             erased.run(connection, () -> stopping);
         } catch (IOException _) {
@@ -186,7 +188,7 @@ final class StoreUnderTest implements AutoCloseable {
     }
 
     private void write(
-            PipelinedWriter writer, RespConnection connection, List<AppendAttempt> absent) {
+            PipelinedWriter writer, ScenarioConnection connection, List<AppendAttempt> absent) {
         try (connection) {
             writer.run(connection, absent, () -> stopping);
         } catch (IOException _) {
@@ -309,7 +311,7 @@ final class StoreUnderTest implements AutoCloseable {
 
     /** Returns the value of an INFO field, or an empty string. */
     String info(String section, String field) throws IOException {
-        try (RespConnection connection = new RespConnection(server().address())) {
+        try (ScenarioConnection connection = new ScenarioConnection(server().address())) {
             RespValue reply = connection.call("INFO", section);
             return reply.toString()
                     .lines()

@@ -100,7 +100,7 @@ final class StreamTrimScenario implements AutoCloseable {
             checkNodes();
             run.log("round %d: killed %s", round, victims);
         }
-        try (RespConnection server = new RespConnection(nodes.getFirst().address())) {
+        try (ScenarioConnection server = new ScenarioConnection(nodes.getFirst().address())) {
             new ErasureTracker(new AppendLedger(), random).awaitCompaction(server);
         }
         checkNodes();
@@ -176,7 +176,7 @@ final class StreamTrimScenario implements AutoCloseable {
     }
 
     private void check(ClusterNode node, boolean isComplete) throws IOException {
-        try (RespConnection server = new RespConnection(node.address())) {
+        try (ScenarioConnection server = new ScenarioConnection(node.address())) {
             for (TrimmingWriter writer : writers) {
                 writer.check(server, isComplete);
             }

@@ -3,6 +3,7 @@ package io.sierra.crash;
 import static io.sierra.crash.InvariantViolation.require;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.testing.LoadAwareDeadline;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -46,7 +47,7 @@ final class StrictWorkload {
 
     /** Appends to the node's own streams. Call once per node. */
     void write(ClusterNode node, BooleanSupplier isStopping) throws InterruptedException {
-        try (RespConnection connection = new RespConnection(node.address())) {
+        try (ScenarioConnection connection = new ScenarioConnection(node.address())) {
             for (long turn = 0; !isStopping.getAsBoolean(); turn++) {
                 String tag = "{%d.%d}".formatted(node.index(), turn % STREAMS_PER_NODE);
                 append(connection, tag, turn / STREAMS_PER_NODE * TRANSACTION_EVENTS);
@@ -57,7 +58,7 @@ final class StrictWorkload {
         }
     }
 
-    private void append(RespConnection connection, String tag, long firstVersion)
+    private void append(ScenarioConnection connection, String tag, long firstVersion)
             throws IOException {
         List<NumberedEvent> events = new ArrayList<>();
         List<Object> command = new ArrayList<>(List.of("EMAPPEND", tag));
@@ -74,7 +75,7 @@ final class StrictWorkload {
     /** Follows the feed from its start. When told to stop, reads all events acknowledged so far. */
     void readFeed(ClusterNode node, BooleanSupplier isStopping) throws InterruptedException {
         Map<String, Long> lengths = new HashMap<>();
-        try (RespConnection connection = new RespConnection(node.address())) {
+        try (ScenarioConnection connection = new ScenarioConnection(node.address())) {
             String token = "";
             while (!isStopping.getAsBoolean()) {
                 token = readPage(connection, token, lengths);
@@ -94,7 +95,8 @@ final class StrictWorkload {
 
     /** Requires that each event of a page continues its stream, and returns the next token. */
     private static String readPage(
-            RespConnection connection, String token, Map<String, Long> lengths) throws IOException {
+            ScenarioConnection connection, String token, Map<String, Long> lengths)
+            throws IOException {
         RespValue.Dictionary page =
                 connection.call("EFEED", "AFTER", token, "BLOCK", BLOCK_MILLIS).asDictionary();
         for (RespValue.Dictionary event : FeedTokenRecorder.eventsOf(page)) {

@@ -132,7 +132,7 @@ final class TrimmingWriter {
      * @param isComplete false for a store restored from an earlier backup, whose streams may be
      *     shorter
      */
-    void check(RespConnection server, boolean isComplete) throws IOException {
+    void check(ScenarioConnection server, boolean isComplete) throws IOException {
         for (ExpectedStream stream : streams) {
             RespValue.Dictionary generation =
                     server.call("ESLIFE", stream.name, "PARTITION_KEY", key).asDictionary();
@@ -182,7 +182,7 @@ final class TrimmingWriter {
                 : stream.firsts.headSet(count).getLast();
     }
 
-    private List<StoredEvent> scan(RespConnection server, String stream) throws IOException {
+    private List<StoredEvent> scan(ScenarioConnection server, String stream) throws IOException {
         List<StoredEvent> events = new ArrayList<>();
         while (true) {
             long from = events.isEmpty() ? 0 : events.getLast().streamVersion() + 1;

@@ -4,6 +4,7 @@ import static io.sierra.crash.InvariantViolation.require;
 
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import io.sierra.storage.SegmentCodec;
+import io.sierra.testing.ServerProcess;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;

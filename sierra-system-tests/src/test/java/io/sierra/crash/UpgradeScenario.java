@@ -20,11 +20,11 @@ final class UpgradeScenario {
 
     static void run(ScenarioContext run) throws IOException, InterruptedException {
         List<String> commits = run.clusters().releases();
-        ServerProcess.createCdsArchive(run.home());
+        ScenarioServerLauncher.createCdsArchive(run.home());
         for (int round = 1; round <= run.rounds(); round++) {
             int turn = (round - 1) % commits.size();
             Path release = ReleaseBuilder.build(run.home(), commits.get(turn));
-            ServerProcess.createCdsArchive(release);
+            ScenarioServerLauncher.createCdsArchive(release);
             Path directory = run.newDirectory("cluster");
             List<NodeLocation> places = NodeLocation.allocate(directory, run);
             long begin = System.nanoTime();

@@ -18,7 +18,7 @@ enum VersionGatedRecordType {
     }
 
     /** Probes which record types a server does not support, with commands that store nothing. */
-    static Set<VersionGatedRecordType> unknownTo(RespConnection server) throws IOException {
+    static Set<VersionGatedRecordType> unknownTo(ScenarioConnection server) throws IOException {
         Set<VersionGatedRecordType> unknown = EnumSet.noneOf(VersionGatedRecordType.class);
         if (server.call("EERASE") instanceof Failed(String text) && text.contains("unknown")) {
             unknown.add(ERASURE);

@@ -10,6 +10,7 @@ import io.sierra.server.info.ClusterInfo;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.internal.BulkWriteRule;
+import io.sierra.testing.LoadAwareDeadline;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -204,7 +205,7 @@ final class VolumeRecoveryScenario implements AutoCloseable {
             DirectoryTreeUtils.delete(machine.node.data());
         }
         for (Machine machine : machines) {
-            List<String> command = new ArrayList<>(ServerProcess.program(run.home()));
+            List<String> command = new ArrayList<>(ScenarioServerLauncher.program(run.home()));
             command.addAll(List.of("restore", backup, "--dir", machine.node.data().toString()));
             ProcessBuilder restore = new ProcessBuilder(command);
             Map<String, String> settings = new HashMap<>(machine.settings);
@@ -295,7 +296,7 @@ final class VolumeRecoveryScenario implements AutoCloseable {
 
     /** Returns a node's INFO, or an empty string if the node does not reply. */
     private static String info(Machine machine) {
-        try (RespConnection connection = new RespConnection(machine.node.address())) {
+        try (ScenarioConnection connection = new ScenarioConnection(machine.node.address())) {
             return connection.call("INFO", "cluster", "persistence").toString();
         } catch (IOException _) {
             return "";

@@ -232,7 +232,7 @@ class ClientClusterTest {
             trial.startAll();
             try (FaultyProxy first = new FaultyProxy(socketOf(production, 0));
                     FaultyProxy second = new FaultyProxy(socketOf(trial, 1))) {
-                second.isDown = true;
+                second.setDown(true);
                 try (SierraClient client =
                         SierraClient.builder()
                                 .nodes(first.address(), second.address())
@@ -241,27 +241,27 @@ class ClientClusterTest {
                                 .connect()) {
                     TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
                     orders.append("s", ExpectedVersion.empty(), PLACED);
-                    second.isDown = false;
-                    int attempts = second.connections.get();
+                    second.setDown(false);
+                    int attempts = second.connections();
                     RealCluster.await(
                             "the client has seen both clusters",
                             () -> {
                                 first.cut();
                                 assertThat(orders.read("s")).hasSize(1);
-                                return second.connections.get() > attempts + 2;
+                                return second.connections() > attempts + 2;
                             });
 
-                    first.isDown = true;
+                    first.setDown(true);
                     first.cut();
-                    int before = second.connections.get();
+                    int before = second.connections();
                     CompletableFuture<Appended> waiting =
                             orders.appendAsync("s", ExpectedVersion.any(), List.of(PLACED));
                     RealCluster.await(
-                            "the client retries", () -> second.connections.get() > before + 2);
+                            "the client retries", () -> second.connections() > before + 2);
                     assertThat(waiting).isNotDone();
 
                     first.redirect(socketOf(trial, 0)); // as after a restore
-                    first.isDown = false;
+                    first.setDown(false);
                     assertThat(waiting.join().lastVersion()).isZero();
                 }
             }
@@ -295,7 +295,7 @@ class ClientClusterTest {
                 FaultyProxy misleading = proxies.get(hidden % NODES);
                 reachable.redirect(socketOf(cluster, leader));
                 misleading.redirect(socketOf(cluster, hidden));
-                proxies.get(hidden - 1).isDown = true;
+                proxies.get(hidden - 1).setDown(true);
                 SierraClient.Builder builder =
                         SierraClient.builder().timeout(Duration.ofMinutes(1));
                 try (SierraClient client =
@@ -305,7 +305,7 @@ class ClientClusterTest {
                                 .connect()) {
                     appendAndRead(client);
                 }
-                assertThat(reachable.connections).hasValue(0);
+                assertThat(reachable.connections()).isZero();
 
                 try (SierraClient client = builder.nodes(cluster.address(0)).connect()) {
                     RealCluster.await(
@@ -313,7 +313,7 @@ class ClientClusterTest {
                             () -> {
                                 appendAndRead(client);
                                 return hasServed(cluster, leader, "escan")
-                                        && misleading.connections.get() > 0;
+                                        && misleading.connections() > 0;
                             });
                     appendAndRead(client);
                     TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);

@@ -136,7 +136,7 @@ class ClientConnectionsTest {
 
     @Test
     void lazyClient_storeUnavailable_startsSubscriptionsAndProcessors(@TempDir Path folder) {
-        proxy.isDown = true;
+        proxy.setDown(true);
         List<String> seen = new CopyOnWriteArrayList<>();
         try (SierraClient client = builder().timeout(Duration.ofSeconds(3)).lazy().connect()) {
             TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
@@ -150,7 +150,7 @@ class ClientConnectionsTest {
             assertThat(followed.state().reason()).contains(proxy.address());
             ProcessorTest.await(() -> processed.state().reason().contains(proxy.address()));
 
-            proxy.isDown = false;
+            proxy.setDown(false);
             ProcessorTest.await(() -> followed.state().status() == Status.RUNNING);
             ProcessorTest.await(() -> processed.state().status() == Status.RUNNING);
             Appended placed = orders.append("s", ExpectedVersion.empty(), PLACED);
@@ -170,11 +170,11 @@ class ClientConnectionsTest {
             orders.append("s", ExpectedVersion.any(), PLACED);
             assertThat(log).as("a connection is not the store").isEmpty();
 
-            proxy.isDown = true;
+            proxy.setDown(true);
             proxy.cut();
             ProcessorTest.await(() -> !log.isEmpty());
             assertThat(subscription.state().status()).isEqualTo(Status.WAITING);
-            proxy.isDown = false;
+            proxy.setDown(false);
             orders.append("s", ExpectedVersion.any(), PLACED);
             ProcessorTest.await(() -> subscription.state().status() == Status.RUNNING);
             subscription.close();
@@ -271,7 +271,7 @@ class ClientConnectionsTest {
             ProcessorTest.await(() -> lag(registry, "sierra.processor.lag.events") == 2);
             ProcessorTest.await(() -> lag(registry, "sierra.processor.lag") > 0);
 
-            proxy.isDown = true;
+            proxy.setDown(true);
             proxy.cut();
             ProcessorTest.await(() -> Double.isNaN(lag(registry, "sierra.processor.lag.events")));
             assertThat(lag(registry, "sierra.processor.lag")).isNaN();

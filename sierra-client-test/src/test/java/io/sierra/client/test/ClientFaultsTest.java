@@ -164,14 +164,14 @@ class ClientFaultsTest {
         try (RealServer node = RealServer.withLongSegments();
                 FaultyProxy proxy = new FaultyProxy(node.address());
                 SierraClient client = connect(Duration.ofMinutes(10), proxy)) {
-            int connections = proxy.connections.get() + 1; // plus the connection for appends
+            int connections = proxy.connections() + 1; // plus the connection for appends
             TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
             List<CompletableFuture<Appended>> appended = new ArrayList<>();
             for (int i = 0; i < count; i++) {
                 appended.add(orders.appendAsync(stream, ExpectedVersion.any(), List.of(large)));
             }
             long[] versions = appended.stream().mapToLong(a -> a.join().lastVersion()).toArray();
-            if (proxy.connections.get() > connections) {
+            if (proxy.connections() > connections) {
                 Arrays.sort(versions);
             }
             assertThat(versions).isEqualTo(LongStream.range(0, count).toArray());
@@ -253,7 +253,7 @@ class ClientFaultsTest {
             for (int i = 1; i < calls.size(); i++) {
                 assertThat(calls.get(i).join()).hasToString(Integer.toString(i));
             }
-            assertThat(first.connections).hasValueLessThan(10);
+            assertThat(first.connections()).isLessThan(10);
         }
     }
 

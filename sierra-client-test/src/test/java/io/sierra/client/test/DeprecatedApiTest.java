@@ -25,7 +25,7 @@ class DeprecatedApiTest {
         try (ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
                 FaultyProxy proxy =
                         new FaultyProxy((InetSocketAddress) listener.getLocalSocketAddress())) {
-            proxy.isDown = true;
+            proxy.setDown(true);
             Duration timeout = Duration.ofMillis(50);
             assertThatThrownBy(
                             SierraClient.builder().nodes(proxy.address()).timeout(timeout)::connect)

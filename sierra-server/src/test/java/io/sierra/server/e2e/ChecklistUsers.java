@@ -3,6 +3,7 @@ package io.sierra.server.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,7 +14,7 @@ final class ChecklistUsers {
 
     /** Creates the users, and returns the URL with which the application connects. */
     static String createOn(ServerProcess server) throws IOException {
-        try (RespClient client = server.connect()) {
+        try (RespClient client = new RespClient(server.address())) {
             for (String line : Files.readAllLines(Path.of("../docs/operate/checklist.md"))) {
                 if (line.startsWith("ACL SETUSER")) {
                     assertThat(client.call(line.split(" "))).isEqualTo("+OK\r\n");

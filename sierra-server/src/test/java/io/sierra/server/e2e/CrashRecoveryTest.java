@@ -7,6 +7,7 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.ScaledTest;
+import io.sierra.testing.ServerProcess;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -49,7 +50,7 @@ class CrashRecoveryTest {
         for (int round = 0; round < ROUNDS; round++) {
             int answersPerClient = round == ROUNDS - 1 ? PIPELINE + 1 : 0;
             appendUntilKilled(ledgers, 200 + random.nextInt(600), answersPerClient);
-            try (ServerProcess server = ServerProcess.start(directory)) {
+            try (ServerProcess server = ServerLauncher.start(directory)) {
                 for (AppendLedger ledger : ledgers) {
                     checkAndRetry(server, ledger);
                 }
@@ -61,7 +62,7 @@ class CrashRecoveryTest {
 
     private void appendUntilKilled(
             List<AppendLedger> ledgers, int afterAnswers, int answersPerClient) throws Exception {
-        try (ServerProcess server = ServerProcess.startOptimized(directory)) {
+        try (ServerProcess server = ServerLauncher.startOptimized(directory)) {
             List<Thread> threads = new ArrayList<>();
             List<Throwable> problems = new ArrayList<>();
             ReplyCounter replyCounter = new ReplyCounter();
@@ -82,7 +83,7 @@ class CrashRecoveryTest {
 
     private static void append(
             ServerProcess server, AppendLedger ledger, ReplyCounter replyCounter) {
-        try (RespClient client = server.connect()) {
+        try (RespClient client = new RespClient(server.address())) {
             while (true) {
                 StringBuilder requests = new StringBuilder();
                 for (int i = 0; i < PIPELINE; i++) {
@@ -101,7 +102,7 @@ class CrashRecoveryTest {
 
     private static void checkAndRetry(ServerProcess server, AppendLedger ledger)
             throws IOException {
-        try (RespClient client = server.connect()) {
+        try (RespClient client = new RespClient(server.address())) {
             Map<String, String> before = streamsById(client, ledger);
             for (SentAppend sent : ledger.answered()) {
                 assertThat(before).containsAllEntriesOf(sent.events());

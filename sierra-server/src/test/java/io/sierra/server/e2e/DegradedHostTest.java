@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.ServerProcess;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestPorts;
 import io.sierra.testing.TestScale;
@@ -52,11 +53,11 @@ final class DegradedHostTest {
                                         .mapToObj(i -> "127.0.0.1:" + (firstPort + i))
                                         .collect(Collectors.joining(",")));
         ServerProcess node =
-                ServerProcess.launchWith(
+                ServerLauncher.launchWith(
                         Map.of(
                                 "SIERRA_SEGMENT_SIZE_BYTES",
                                 "128KB",
-                                ServerProcess.RESETS_SIGHUP,
+                                ServerLauncher.RESETS_SIGHUP,
                                 ""),
                         arguments.split(" ", -1));
         nodes.put(index, node);
@@ -113,7 +114,7 @@ final class DegradedHostTest {
         for (int i = 0; i < TestScale.sampled(1, NODES); i++) {
             awaitHealthy();
             assertThat(node(i).terminate()).isZero();
-            assertThat(node(i).lines()).noneMatch(line -> line.contains("stopping"));
+            assertThat(node(i).log()).noneMatch(line -> line.contains("stopping"));
             awaitAppends((i + 1) % NODES);
             awaitAppends((i + 2) % NODES);
             launchWithFullLog(i);
@@ -125,7 +126,7 @@ final class DegradedHostTest {
     @Test
     void nodeWithoutDescriptors_resumesByItself_andLogsWhyItStops() throws Exception {
         for (int i = 0; i < NODES; i++) {
-            launch(i).awaitReady();
+            launch(i).requireReady();
         }
         awaitHealthy();
         awaitAppends(1);
@@ -140,8 +141,8 @@ final class DegradedHostTest {
         node(1).kill();
         awaitAppends(0);
         node(0).shell("kill -HUP $0");
-        assertThat(node(0).awaitEnd()).isEqualTo(129);
-        assertThat(String.join("\n", node(0).lines()))
+        assertThat(node(0).awaitExit()).isEqualTo(129);
+        assertThat(String.join("\n", node(0).log()))
                 .contains("Too many open files", "received SIGHUP")
                 .doesNotContain("until the server is restarted", "stopped replicating")
                 .endsWith("stopped");

@@ -8,6 +8,7 @@ import io.sierra.server.spec.CommandSpec;
 import io.sierra.server.spec.CommandTable;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.LongRunningTest;
+import io.sierra.testing.ServerProcess;
 import io.sierra.testing.SystemTest;
 import java.io.EOFException;
 import java.io.IOException;
@@ -101,7 +102,7 @@ final class EveryCommandMemoryTest {
                 }
             }
         }
-        server = ServerProcess.startWithHeap(directory, HEAP);
+        server = ServerLauncher.startWithHeap(directory, HEAP);
     }
 
     @AfterEach
@@ -215,16 +216,16 @@ final class EveryCommandMemoryTest {
         } catch (SocketTimeoutException e) {
             throw new AssertionError("no reply to " + describe(form), e);
         }
-        try (RespClient client = server.connect()) {
+        try (RespClient client = new RespClient(server.address())) {
             assertThat(client.call("PING")).isEqualTo("+PONG\r\n");
         } catch (IOException e) {
-            throw new AssertionError("no reply after " + describe(form) + ": " + server.lines(), e);
+            throw new AssertionError("no reply after " + describe(form) + ": " + server.log(), e);
         }
     }
 
     /** Connects, and restores the stream, group and consumer that the forms refer to. */
     private RespClient connect() throws IOException, InterruptedException {
-        RespClient client = server.connect();
+        RespClient client = new RespClient(server.address());
         exchange(
                 client,
                 "HELLO 3\r\nXADD %1$s * f v\r\nXGROUP CREATE %1$s %1$s 0\r\n".formatted(NAME));

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.testing.ReadsManual;
+import io.sierra.testing.ServerProcess;
 import io.sierra.testing.SystemTest;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -49,7 +50,7 @@ class FirstProgramTest {
         String script = String.join("", steps.subList(1, steps.size()));
         String expected = CodeBlocks.of(README, "text").getFirst();
 
-        try (ServerProcess server = ServerProcess.startWithScript(clone.resolve("data"))) {
+        try (ServerProcess server = ServerLauncher.startWithScript(clone.resolve("data"))) {
             String port = Integer.toString(server.address().getPort());
             Files.createSymbolicLink(clone.resolve("clients"), ROOT.resolve("clients"));
             Files.createDirectories(clone.resolve("docs/examples"));

@@ -8,6 +8,7 @@ import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.storage.StoreOptions;
+import io.sierra.testing.ServerProcess;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -42,7 +43,7 @@ final class ImportPipeTest {
         Path hosts =
                 Files.writeString(
                         directory.resolve("hosts"), "127.0.0.2 db.test\n127.0.0.1 db.test\n");
-        return ServerProcess.launchWith(
+        return ServerLauncher.launchWith(
                 Map.of("JAVA_TOOL_OPTIONS", "-Djdk.net.hosts.file=" + hosts),
                 "import",
                 "-",
@@ -85,7 +86,7 @@ final class ImportPipeTest {
             awaitVersion("größe", 1);
 
             assertThat(tool.terminate()).isEqualTo(143);
-            assertThat(tool.lines())
+            assertThat(tool.log())
                     .anyMatch(each -> each.contains("2 new, 0 already there, 0 failed"));
         }
     }
@@ -114,7 +115,7 @@ final class ImportPipeTest {
             tool.send(line.formatted("old", 2).substring(9));
             tool.closeInput();
 
-            assertThat(tool.awaitEnd()).as("%s", tool.lines()).isZero();
+            assertThat(tool.awaitExit()).as("%s", tool.log()).isZero();
             assertThat(call("ESVER", "old")).startsWith(":2");
         }
     }
@@ -132,7 +133,7 @@ final class ImportPipeTest {
             awaitVersion("new", 0);
 
             assertThat(tool.terminate()).isEqualTo(143);
-            assertThat(String.join("\n", tool.lines()))
+            assertThat(String.join("\n", tool.log()))
                     .contains(
                             "line 2: this line and all later lines were not stored",
                             "1 new,",

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
+import io.sierra.testing.ServerProcess;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestPorts;
 import java.nio.file.Files;
@@ -34,14 +35,14 @@ class ImportProcessTest {
         Files.write(file, lines());
         Path data = directory.resolve("data");
         int port = TestPorts.forNodes(1);
-        try (ServerProcess server = ServerProcess.startAt(data, "127.0.0.1:" + port);
+        try (ServerProcess server = ServerLauncher.startAt(data, "127.0.0.1:" + port);
                 ServerProcess importing = importFrom(file, port)) {
             long stored = awaitEvents(server, EVENTS / 10);
             server.kill();
             assertThat(stored).as("killed in the middle").isLessThan(EVENTS);
-            try (ServerProcess again = ServerProcess.startAt(data, "127.0.0.1:" + port)) {
-                assertThat(importing.awaitEnd()).as("%s", importing.lines()).isZero();
-                assertThat(importing.lines().getLast()).startsWith("5,000 events in ");
+            try (ServerProcess again = ServerLauncher.startAt(data, "127.0.0.1:" + port)) {
+                assertThat(importing.awaitExit()).as("%s", importing.log()).isZero();
+                assertThat(importing.log().getLast()).startsWith("5,000 events in ");
 
                 assertExportEqualsInput(file, port);
                 assertSecondImportAddsNothing(file, port);
@@ -52,30 +53,30 @@ class ImportProcessTest {
 
     private static ServerProcess importFrom(Path file, int port) throws Exception {
         // On a busy machine, a restart can outlast the default retry period.
-        return ServerProcess.launch(
+        return ServerLauncher.launch(
                 "import", file.toString(), "--retry-seconds=120", "--address", "127.0.0.1:" + port);
     }
 
     private static void assertSecondImportAddsNothing(Path file, int port) throws Exception {
         try (ServerProcess second = importFrom(file, port)) {
-            assertThat(second.awaitEnd()).isZero();
-            assertThat(second.lines().getLast()).endsWith(" 0 new, 5,000 already there, 0 failed");
+            assertThat(second.awaitExit()).isZero();
+            assertThat(second.log().getLast()).endsWith(" 0 new, 5,000 already there, 0 failed");
         }
     }
 
     private void assertExportEqualsInput(Path file, int port) throws Exception {
         Path exported = directory.resolve("exported.jsonl");
         try (ServerProcess export =
-                ServerProcess.launch(
+                ServerLauncher.launch(
                         "export", "--address", "127.0.0.1:" + port, "-o", exported.toString())) {
-            assertThat(export.awaitEnd()).as("%s", export.lines()).isZero();
+            assertThat(export.awaitExit()).as("%s", export.log()).isZero();
         }
         assertThat(byStream(exported)).isEqualTo(byStream(file));
     }
 
     /** Waits until the server has at least {@code least} events, and returns the actual count. */
     private static long awaitEvents(ServerProcess server, long least) throws Exception {
-        try (RespClient client = server.connect()) {
+        try (RespClient client = new RespClient(server.address())) {
             long events = 0;
             while (events < least) {
                 client.send("INFO", "persistence");

@@ -14,6 +14,7 @@ import io.sierra.storage.check.Finding;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.read.EventView;
+import io.sierra.testing.ServerProcess;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -81,7 +82,7 @@ class OnlineBackupTest {
             ledgers.add(new AppendLedger(client, random.nextLong()));
         }
         List<CompletedBackup> made = new ArrayList<>();
-        try (ServerProcess server = ServerProcess.start(store())) {
+        try (ServerProcess server = ServerLauncher.start(store())) {
             List<Thread> clients = ledgers.stream().map(ledger -> start(server, ledger)).toList();
             awaitSegments(segments() + 1);
             made.add(backUp(ledgers));
@@ -130,7 +131,7 @@ class OnlineBackupTest {
     }
 
     private void append(ServerProcess server, AppendLedger ledger) {
-        try (RespClient client = server.connect()) {
+        try (RespClient client = new RespClient(server.address())) {
             while (!stopped) {
                 StringBuilder requests = new StringBuilder();
                 for (int i = 0; i < PIPELINE; i++) {
@@ -207,7 +208,7 @@ class OnlineBackupTest {
     private void killBackup() throws Exception {
         List<String> before = names(target().resolve("manifests"));
         try (ServerProcess slow =
-                ServerProcess.launch(
+                ServerLauncher.launch(
                         "backup",
                         target().toString(),
                         "--dir",
@@ -215,7 +216,7 @@ class OnlineBackupTest {
                         "--bytes-per-second",
                         SLOWLY)) {
             while (unfinishedFiles() == 0) {
-                assertThat(slow.isRunning()).as("%s", slow.lines()).isTrue();
+                assertThat(slow.isAlive()).as("%s", slow.log()).isTrue();
                 Thread.sleep(5);
             }
             slow.kill();

@@ -3,6 +3,7 @@ package io.sierra.server.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.ServerProcess;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,8 +27,8 @@ final class RetainedSharesTest {
     @Test
     void serverSurvivesWithFullShares() throws IOException {
         int mebibytes = Integer.getInteger("sierra.test.heap", 112);
-        try (ServerProcess server = ServerProcess.startWithHeap(directory, mebibytes + "m");
-                RespClient client = server.connect()) {
+        try (ServerProcess server = ServerLauncher.startWithHeap(directory, mebibytes + "m");
+                RespClient client = new RespClient(server.address())) {
             fillSlowLog(client);
             fillReadCache(client);
             assertThat(isCached(client)).isTrue();

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.testing.ReadsManual;
+import io.sierra.testing.ServerProcess;
 import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestPorts;
 import java.io.BufferedReader;
@@ -32,7 +33,7 @@ class RulesAcrossEntitiesTest {
 
     @Test
     void rulesAndSaga_workForTheUserOfTheChecklist() throws Exception {
-        try (ServerProcess server = ServerProcess.start(data)) {
+        try (ServerProcess server = ServerLauncher.start(data)) {
             PythonExamples.outputOf(python.shell(RUN + "Rules", ChecklistUsers.createOn(server)));
         }
     }
@@ -40,7 +41,7 @@ class RulesAcrossEntitiesTest {
     @Test
     void fiftyClients_breakNoRule_throughServerKills() throws Exception {
         String address = "127.0.0.1:" + TestPorts.forNodes(1);
-        ServerProcess server = ServerProcess.startAt(data, address);
+        ServerProcess server = ServerLauncher.startAt(data, address);
         Process race = python.shell(RUN + "Race", "redis://" + address).start();
         StringBuilder output = new StringBuilder();
         try (BufferedReader lines = race.inputReader(UTF_8)) {
@@ -48,7 +49,7 @@ class RulesAcrossEntitiesTest {
                 output.append(line).append('\n');
                 if (line.equals("kill")) {
                     server.kill();
-                    server = ServerProcess.startAt(data, address);
+                    server = ServerLauncher.startAt(data, address);
                     race.getOutputStream().write('\n');
                     race.getOutputStream().flush();
                 }

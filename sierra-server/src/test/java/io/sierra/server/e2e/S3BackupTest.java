@@ -6,7 +6,9 @@ import io.sierra.server.cli.store.S3Server;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.storage.backup.LastBackup;
+import io.sierra.testing.ServerProcess;
 import io.sierra.testing.SystemTest;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -28,7 +30,7 @@ final class S3BackupTest {
             Instant time;
             client.call("EAPPEND", "user-1", "Registered", "personal data");
             try (ServerProcess follower =
-                    ServerProcess.launchWith(
+                    ServerLauncher.launchWith(
                             s3.environment(),
                             "backup",
                             target,
@@ -70,12 +72,12 @@ final class S3BackupTest {
     void serverStart_loadsNoClassOfTheSdk() throws Exception {
         Path log = home.resolve("classes.log");
         try (ServerProcess server =
-                ServerProcess.launchWith(
+                ServerLauncher.launchWith(
                         Map.of("JAVA_TOOL_OPTIONS", "-Xlog:class+load:file=" + log),
                         "--dir=" + home.resolve("live"),
                         "--client-address=127.0.0.1:0",
                         "--admin-address=off")) {
-            server.awaitReady();
+            server.requireReady();
         }
         assertThat(log)
                 .content()
@@ -84,13 +86,14 @@ final class S3BackupTest {
     }
 
     /** Waits for two reports, because the time in a report includes the report's own delay. */
-    private void awaitRecoveryPoint(ServerProcess follower) throws InterruptedException {
+    private void awaitRecoveryPoint(ServerProcess follower)
+            throws IOException, InterruptedException {
         for (int report = 0; report < 2; report++) {
             Instant start = Instant.now();
             while (LastBackup.of(home.resolve("live")).filter(start::isBefore).isEmpty()) {
-                if (!follower.isRunning() || Instant.now().isAfter(start.plusSeconds(120))) {
+                if (!follower.isAlive() || Instant.now().isAfter(start.plusSeconds(120))) {
                     follower.kill();
-                    throw new AssertionError("no recovery point: " + follower.lines());
+                    throw new AssertionError("no recovery point: " + follower.log());
                 }
                 Thread.sleep(20);
             }
@@ -98,6 +101,6 @@ final class S3BackupTest {
     }
 
     private static String run(S3Server s3, String... arguments) throws Exception {
-        return ServerProcess.runWith(s3.environment(), arguments);
+        return ServerLauncher.runWith(s3.environment(), arguments);
     }
 }

@@ -1,6 +1,7 @@
 package io.sierra.server.e2e;
 
 import io.sierra.testing.ChildJvm;
+import io.sierra.testing.ServerProcess;
 import io.sierra.testing.TestScale;
 import java.io.File;
 import java.io.IOException;

@@ -3,6 +3,7 @@ package io.sierra.server.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.ServerProcess;
 import io.sierra.testing.SystemTest;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -16,13 +17,13 @@ class ServerProcessTest {
 
     @Test
     void start_printsOneLineAndStopsAtSigterm() throws Exception {
-        try (ServerProcess server = ServerProcess.start(directory)) {
-            try (RespClient client = server.connect()) {
+        try (ServerProcess server = ServerLauncher.start(directory)) {
+            try (RespClient client = new RespClient(server.address())) {
                 assertThat(client.call("EAPPEND", "s", "E", "PAYLOAD", "p")).startsWith("*12");
                 assertThat(client.call("INFO")).contains("redis_version");
             }
-            assertThat(server.lines()).hasSize(1);
-            assertThat(server.lines().getFirst())
+            assertThat(server.log()).hasSize(1);
+            assertThat(server.log().getFirst())
                     .matches(
                             TIME
                                     + "INFO  sierradb: ready to receive connections on"
@@ -31,28 +32,28 @@ class ServerProcessTest {
                                     + "\\E, 32 partitions, sync always, started in \\d+ ms");
 
             assertThat(server.terminate()).isZero();
-            assertThat(server.lines()).hasSize(3);
-            assertThat(server.lines().get(1)).endsWith("received SIGTERM, stopping");
-            assertThat(server.lines().get(2)).endsWith("stopped");
+            assertThat(server.log()).hasSize(3);
+            assertThat(server.log().get(1)).endsWith("received SIGTERM, stopping");
+            assertThat(server.log().get(2)).endsWith("stopped");
         }
-        try (ServerProcess server = ServerProcess.start(directory);
-                RespClient client = server.connect()) {
+        try (ServerProcess server = ServerLauncher.start(directory);
+                RespClient client = new RespClient(server.address())) {
             assertThat(client.call("ESVER", "s")).isEqualTo(":0\r\n");
-            assertThat(server.lines()).hasSize(1);
+            assertThat(server.log()).hasSize(1);
         }
     }
 
     @Test
     void start_wildcardAddress_isPrintedAsConfigured() throws Exception {
-        try (ServerProcess server = ServerProcess.startAt(directory, "0.0.0.0:0")) {
-            assertThat(server.lines().getFirst())
+        try (ServerProcess server = ServerLauncher.startAt(directory, "0.0.0.0:0")) {
+            assertThat(server.log().getFirst())
                     .contains(" on 0.0.0.0:" + server.address().getPort() + ":");
         }
     }
 
     @Test
     void start_portInUse_printsAOneLineError() throws Exception {
-        try (ServerProcess server = ServerProcess.start(directory.resolve("first"))) {
+        try (ServerProcess server = ServerLauncher.start(directory.resolve("first"))) {
             String address = "127.0.0.1:" + server.address().getPort();
 
             assertFails(
@@ -68,7 +69,7 @@ class ServerProcessTest {
 
     @Test
     void start_directoryInUse_printsAOneLineError() throws Exception {
-        try (ServerProcess _ = ServerProcess.start(directory)) {
+        try (ServerProcess _ = ServerLauncher.start(directory)) {
             assertFails(
                     "cannot open the data directory " + directory,
                     "--dir",
@@ -79,10 +80,10 @@ class ServerProcessTest {
     }
 
     private static void assertFails(String message, String... arguments) throws Exception {
-        try (ServerProcess second = ServerProcess.launch(arguments)) {
-            assertThat(second.awaitEnd()).as("%s", second.lines()).isEqualTo(1);
-            assertThat(second.lines()).hasSize(1);
-            assertThat(second.lines().getFirst()).contains(message);
+        try (ServerProcess second = ServerLauncher.launch(arguments)) {
+            assertThat(second.awaitExit()).as("%s", second.log()).isEqualTo(1);
+            assertThat(second.log()).hasSize(1);
+            assertThat(second.log().getFirst()).contains(message);
         }
     }
 }

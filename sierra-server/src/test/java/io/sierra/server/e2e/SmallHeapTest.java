@@ -3,6 +3,7 @@ package io.sierra.server.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.ServerProcess;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -41,7 +42,7 @@ class SmallHeapTest {
 
     @BeforeEach
     void start() throws IOException {
-        server = ServerProcess.startWithHeap(directory, HEAP);
+        server = ServerLauncher.startWithHeap(directory, HEAP);
     }
 
     @AfterEach
@@ -53,20 +54,20 @@ class SmallHeapTest {
     @Test
     void largeEvent_reachesJsonSubscribersIntact_beforeAndAfterRestart() throws Exception {
         String payload = "\0".repeat(10 * MEBIBYTE);
-        try (RespClient client = server.connect()) {
+        try (RespClient client = new RespClient(server.address())) {
             assertThat(client.call("EAPPEND", "x", "E", "PAYLOAD", payload)).startsWith("*12");
             assertThat(client.call("EAPPEND", "x", "E", "PAYLOAD", "next")).startsWith("*12");
         }
         readAsJson("SUBSCRIBE", "sierra:stream:x?from=0");
         assertThat(server.terminate()).isZero();
-        server = ServerProcess.startWithHeap(directory, HEAP);
+        server = ServerLauncher.startWithHeap(directory, HEAP);
         readAsJson("SUBSCRIBE", "sierra:stream:x?from=0");
         readAsJson("PSUBSCRIBE", "sierra:stream:x*?from=0");
         assertServes();
     }
 
     private void readAsJson(String command, String name) throws IOException {
-        try (RespClient subscriber = server.connect()) {
+        try (RespClient subscriber = new RespClient(server.address())) {
             assertThat(subscriber.call(command, name)).contains("subscribe");
             String message = subscriber.readFrame();
             assertThat(message.length()).isGreaterThan(60 * MEBIBYTE);
@@ -87,7 +88,7 @@ class SmallHeapTest {
         assertThat(replies)
                 .allSatisfy(reply ->
                         assertThat(reply).matches("(?s)\\*12\r\n.*|" + "\\Q" + USED_UP + "\\E"));
-        try (RespClient client = server.connect()) {
+        try (RespClient client = new RespClient(server.address())) {
             for (int i = 0; i < 4; i++) {
                 assertThat(client.call("EAPPEND", "x", "E", "PAYLOAD", payload)).startsWith("*12");
             }
@@ -116,7 +117,7 @@ class SmallHeapTest {
     void largeEventsForStalledClients_doNotAffectOtherClients() throws Exception {
         String payload = "x".repeat(LONG_BYTES);
         List<RespClient> stalled = new ArrayList<>();
-        try (RespClient client = server.connect()) {
+        try (RespClient client = new RespClient(server.address())) {
             client.call("HELLO", "3");
             String appended = client.call("EAPPEND", "x", "E", "PAYLOAD", payload);
             String id =
@@ -161,7 +162,7 @@ class SmallHeapTest {
             for (int i = 0; i < count; i++) {
                 calls.add(
                         threads.submit(() -> {
-                            try (RespClient client = server.connect()) {
+                            try (RespClient client = new RespClient(server.address())) {
                                 String reply = call.on(client);
                                 assertThat(client.call("PING")).isEqualTo("+PONG\r\n");
                                 return reply;
@@ -177,8 +178,8 @@ class SmallHeapTest {
     }
 
     private void assertServes() throws IOException {
-        assertThat(server.isRunning()).as("%s", server.lines()).isTrue();
-        try (RespClient client = server.connect()) {
+        assertThat(server.isAlive()).as("%s", server.log()).isTrue();
+        try (RespClient client = new RespClient(server.address())) {
             assertThat(client.call("EAPPEND", "small", "E", "PAYLOAD", "p")).startsWith("*12");
             assertThat(client.call("ESCAN", "small", "-", "+")).startsWith("*4");
         }

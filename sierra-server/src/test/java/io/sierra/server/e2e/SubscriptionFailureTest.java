@@ -10,6 +10,7 @@ import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
+import io.sierra.testing.ServerProcess;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
@@ -38,7 +39,7 @@ class SubscriptionFailureTest {
                 .setLevel(Level.OFF);
 
         try (RealServer server = RealServer.withSmallSegmentsIn(directory);
-                RespClient client = server.connect()) {
+                RespClient client = new RespClient(server.address())) {
             client.call("HELLO", "3");
             fill(client);
             corrupt(
@@ -102,8 +103,8 @@ class SubscriptionFailureTest {
 
     @Test
     void sigterm_notifiesEverySubscription() throws Exception {
-        try (ServerProcess server = ServerProcess.start(directory);
-                RespClient client = server.connect()) {
+        try (ServerProcess server = ServerLauncher.start(directory);
+                RespClient client = new RespClient(server.address())) {
             client.call("HELLO", "3");
             client.send("ESUB", "s");
             String first = RespReply.read(client).string();
@@ -143,7 +144,7 @@ class SubscriptionFailureTest {
                 assertThat(shown).as(example).containsPattern("[0-9a-f]{8}(-[0-9a-f]{4}){3}-");
                 assertThat(shown).as(example).doesNotContain("(error)");
             }
-            try (RespClient client = server.connect()) {
+            try (RespClient client = new RespClient(server.address())) {
                 client.call("HELLO", "3");
                 client.send("EPSUB", "*");
                 String id = RespReply.read(client).string();

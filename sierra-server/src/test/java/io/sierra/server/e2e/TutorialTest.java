@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.ReadsManual;
+import io.sierra.testing.ServerProcess;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,7 +47,8 @@ class TutorialTest {
         assertThat(steps).hasSizeGreaterThan(8);
         Files.copy(PROGRAM, directory.resolve("shop.py"));
 
-        try (ServerProcess server = ServerProcess.startWithQuickLogins(directory.resolve("data"))) {
+        try (ServerProcess server =
+                ServerLauncher.startWithQuickLogins(directory.resolve("data"))) {
             String url = ChecklistUsers.createOn(server);
             for (MatchResult step : steps) {
                 String command =
@@ -61,7 +63,7 @@ class TutorialTest {
                 }
             }
             Process worker = python.shell("exec python3 -m feed_worker worker-1", url).start();
-            try (RespClient shop = server.connect()) {
+            try (RespClient shop = new RespClient(server.address())) {
                 assertThat(worker.inputReader(UTF_8).readLine())
                         .isEqualTo("order-{17} 0 OrderPlaced");
                 for (String command :

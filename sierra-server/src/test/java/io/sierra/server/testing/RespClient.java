@@ -15,7 +15,7 @@ public final class RespClient implements AutoCloseable {
     /** Socket timeout of clients in tests. The server itself may wait ten seconds for a leader. */
     public static final int TIMEOUT_MILLIS = 40_000;
 
-    private final Socket socket = new Socket();
+    private final Socket socket;
     private final Input in;
 
     public RespClient(InetSocketAddress server) throws IOException {
@@ -23,11 +23,23 @@ public final class RespClient implements AutoCloseable {
     }
 
     public RespClient(InetSocketAddress server, int receiveBufferBytes) throws IOException {
+        this(connect(server, receiveBufferBytes));
+    }
+
+    /** Wraps a connected socket. */
+    public RespClient(Socket socket) throws IOException {
+        this.socket = socket;
+        socket.setSoTimeout(TIMEOUT_MILLIS);
+        in = new Input(socket.getInputStream());
+    }
+
+    private static Socket connect(InetSocketAddress server, int receiveBufferBytes)
+            throws IOException {
+        Socket socket = new Socket();
         socket.setReceiveBufferSize(receiveBufferBytes);
         socket.setTcpNoDelay(true);
-        socket.setSoTimeout(TIMEOUT_MILLIS);
         socket.connect(server);
-        in = new Input(socket.getInputStream());
+        return socket;
     }
 
     /** Encodes a request as a RESP array of bulk strings. */

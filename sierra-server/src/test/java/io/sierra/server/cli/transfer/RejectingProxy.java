@@ -6,10 +6,9 @@ import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RespClient;
+import io.sierra.testing.TcpProxy;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,8 +16,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** A proxy that answers selected requests with an error, or another fixed reply. */
-final class RejectingProxy implements AutoCloseable {
-    private final ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+final class RejectingProxy extends TcpProxy {
+    private final Predicate<List<String>> rejects;
+    private final String rawReply;
 
     RejectingProxy(InetSocketAddress server, String error, Predicate<List<String>> rejects)
             throws IOException {
@@ -27,38 +27,34 @@ final class RejectingProxy implements AutoCloseable {
 
     RejectingProxy(InetSocketAddress server, Predicate<List<String>> rejects, String rawReply)
             throws IOException {
-        Thread.startVirtualThread(() -> {
-            while (!listener.isClosed()) {
-                try (Socket tool = listener.accept();
-                        RespClient upstream = new RespClient(server)) {
-                    tool.setTcpNoDelay(true);
-                    RespReader in = new RespReader(tool.getInputStream());
-                    while (in.read() instanceof RespValue.Array(var elements)) {
-                        List<String> words = elements.stream().map(Object::toString).toList();
-                        String reply =
-                                rejects.test(words)
-                                        ? rawReply
-                                        : upstream.call(words.toArray(String[]::new));
-                        tool.getOutputStream().write(reply.getBytes(ISO_8859_1));
-                    }
-                } catch (IOException _) {
-                    // The connection has ended.
-                }
-            }
-        });
+        super(List.of(server));
+        this.rejects = rejects;
+        this.rawReply = rawReply;
+        start();
+    }
+
+    /** Forwards one request at a time, so that the replies to a pipeline stay in order. */
+    @Override
+    protected void relay(Socket client, Socket server) throws IOException {
+        RespClient upstream = new RespClient(server);
+        RespReader in = new RespReader(client.getInputStream());
+        while (in.read() instanceof RespValue.Array(var elements)) {
+            List<String> words = elements.stream().map(Object::toString).toList();
+            String reply =
+                    isRejected(words) ? rawReply : upstream.call(words.toArray(String[]::new));
+            client.getOutputStream().write(reply.getBytes(ISO_8859_1));
+        }
+    }
+
+    /** Synchronized because the predicate may have state, which all connections share. */
+    private synchronized boolean isRejected(List<String> words) {
+        return rejects.test(words);
     }
 
     CommandLineResult run(Path home, String... arguments) {
         return CommandLineResult.of(
                 home,
-                Stream.concat(
-                                Stream.of(arguments),
-                                Stream.of("--address=127.0.0.1:" + listener.getLocalPort()))
+                Stream.concat(Stream.of(arguments), Stream.of("--address=" + address()))
                         .toArray(String[]::new));
-    }
-
-    @Override
-    public void close() throws IOException {
-        listener.close();
     }
 }
