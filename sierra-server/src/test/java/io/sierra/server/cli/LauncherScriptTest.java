@@ -361,6 +361,19 @@ final class LauncherScriptTest {
     }
 
     @Test
+    void sourceIsDeleted_buildsOnce() throws Exception {
+        Path source = source("sierra-storage/src/main/java/Old.java");
+        build();
+        Files.setLastModifiedTime(jar, FileTime.from(Instant.now().plusSeconds(-9)));
+        assertThat(run(project.resolve("bin/sierradb")).err).isEmpty();
+
+        Files.delete(source);
+
+        assertThat(run(project.resolve("bin/sierradb")).err).contains("building");
+        assertThat(run(project.resolve("bin/sierradb")).err).isEmpty();
+    }
+
+    @Test
     void concurrentLaunches_buildOnlyOnce() throws Exception {
         assumeInstalled("flock", "starts that wait for each other");
         Callable<Run> start = () -> run(project.resolve("bin/sierradb"));
@@ -426,7 +439,9 @@ final class LauncherScriptTest {
         Path file = project.resolve(name);
         Files.createDirectories(file.getParent());
         Files.writeString(file, "");
-        Files.setLastModifiedTime(file, FileTime.from(Instant.now().plusSeconds(-100)));
+        for (Path path = file; !path.equals(project); path = path.getParent()) {
+            Files.setLastModifiedTime(path, FileTime.from(Instant.now().plusSeconds(-100)));
+        }
         return file;
     }
 
