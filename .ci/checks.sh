@@ -12,21 +12,29 @@ fails_on_skip=
 logs=$PWD/target/checks
 # Holds the files NAME.result and NAME.skips, and the temporary files of the checks.
 work=$(mktemp -d)
+process_groups=()
 
-stop_jobs() {
-  local job
-  for job in $(jobs -p); do
-    kill -- "-$job" 2>/dev/null || true
+# Waits up to ten seconds for each group, because the exit handlers of its processes may still use $work.
+stop_process_groups() {
+  local group
+  for group in "${process_groups[@]}"; do
+    kill -- "-$group" 2>/dev/null || true
   done
-  wait
+  for group in "${process_groups[@]}"; do
+    for _ in {1..100}; do
+      kill -0 -- "-$group" 2>/dev/null || break
+      sleep 0.1
+    done
+  done
 }
-trap 'stop_jobs; rm -rf "$work"' EXIT
+trap 'stop_process_groups; rm -rf "$work"' EXIT
 
-# Starts a command in a process group of its own, which stop_jobs ends as a whole. Sets $!.
+# Starts a command in a process group of its own, which ends with the script. Sets $!.
 in_background() { # command
   set -m
-  "$@" </dev/null &
+  "$@" </dev/null 9>&- &
   set +m
+  process_groups+=($!)
 }
 
 # Defines a check. The command and the inputs are split at spaces. A check without inputs always runs.
@@ -39,6 +47,16 @@ check() { # name, command, input files and folders
 
 reject() { echo "$0: $*" >&2 && exit 2; }
 
+print_help() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "${script:?}"; }
+
+# Two runs in one clone would share logs and build directories. File descriptor 9 holds the lock.
+lock_clone() {
+  [ -e .git ] || reject "the checks need a git clone of the project"
+  mkdir -p "$logs"
+  exec 9>"$logs/lock"
+  flock --nonblock 9 || reject "another run is using this clone; wait until it ends, or use a second clone"
+}
+
 read_arguments() {
   local argument
   for argument; do
@@ -46,7 +64,7 @@ read_arguments() {
       --all) ignores_records=yes ;;
       --fail-on-skip) fails_on_skip=yes ;;
       --list) printf '%s\n' "${checks[@]}" && exit 0 ;;
-      -h | --help) sed -n '2,/^[^#]/s/^# \{0,1\}//p' "${script:?}" && exit 0 ;;
+      -h | --help) print_help && exit 0 ;;
       '' | -*) reject "unknown option '$argument'; --help lists the options" ;;
       *)
         [ -n "${command_of[$argument]:-}" ] || reject "unknown name '$argument'; expected one of: ${checks[*]}"
@@ -55,7 +73,6 @@ read_arguments() {
     esac
   done
   ((${#selected[@]})) || selected=("${checks[@]}")
-  [ -e .git ] || reject "the checks need a git clone of the project"
 }
 
 is_selected() { [[ " ${selected[*]} " = *" $1 "* ]]; }
@@ -71,7 +88,6 @@ report() { # check, result
 execute() { # check
   local words process TIMEFORMAT='%0R s (CPU: %0U s user, %0S s system)'
   read -ra words <<<"${command_of[$1]}"
-  mkdir -p "$logs"
   : >"$logs/$1.log"
   { time "${words[@]}" >>"$logs/$1.log" 2>&1; } 2>"$work/$1.time" &
   process=$!
@@ -83,9 +99,10 @@ execute() { # check
 
 # Do not call this function in a condition: bash would then ignore the failures within a check's function.
 run_check() { # check
-  local inputs key='' record status
+  local inputs key='' times record status
   read -ra inputs <<<"${inputs_of[$1]}"
   if ((${#inputs[@]})); then
+    times=$(change_times_of "${inputs[@]}")
     key=$(key_of "${inputs[@]}")
     record=$(record_of "$1" "$key")
     if [ -f "$record" ] && [ -z "$ignores_records" ]; then
@@ -100,8 +117,8 @@ run_check() { # check
   execute "$1"
   if [ "$status" != 0 ]; then
     report "$1" "FAILED with exit code $status; the output is in ${logs#"$PWD"/}/$1.log"
-  elif [ -n "$key" ] && [ "$(key_of "${inputs[@]}")" != "$key" ]; then
-    report "$1" "passed in $(<"$work/$1.time"), but is not recorded, because its inputs changed meanwhile"
+  elif [ -n "$key" ] && [ "$(change_times_of "${inputs[@]}")" != "$times" ]; then
+    report "$1" "passed in $(<"$work/$1.time"), but is not recorded, because its inputs changed while it ran"
   else
     [ -z "$key" ] || write_record "$record" "$work/$1.skips"
     report "$1" "passed in $(<"$work/$1.time")"
@@ -121,7 +138,7 @@ has_failed() { grep -qs ^FAILED "$work/$1.result"; }
 
 list_skips() {
   local name
-  for name in "${checks[@]}"; do
+  for name in install "${checks[@]}"; do
     [ ! -f "$work/$name.skips" ] || sort -u "$work/$name.skips" | sed "s/^/$name: /"
   done
 }
@@ -148,7 +165,7 @@ summarize() {
     return 1
   fi
   # No machine can run a case that does not apply, such as a test of PostgreSQL's locks on H2.
-  if [ -n "$fails_on_skip" ] && [ -n "$skips" ] && grep -aqv 'not applicable' <<<"$skips"; then
+  if [ -n "$fails_on_skip" ] && [ -n "$skips" ] && grep -aqv '[:#] not applicable' <<<"$skips"; then
     echo "FAILED: tests were skipped, and --fail-on-skip is set"
     return 1
   fi

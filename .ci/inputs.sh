@@ -20,7 +20,7 @@ with_dependencies() { # modules
   printf '%s\n' "${found[@]}"
 }
 
-# Runs the system tests that carry, or do not carry, the annotation @ReadsManual.
+# Excluding "manual" omits the classes with @ReadsManual, and excluding "!manual" omits all other classes.
 system_tests() { # profiles, excluded tags, modules
   local IFS=,
   ./mvnw "-P$1" verify --fail-at-end "-DexcludedGroups=$2" --projects "${*:3}"

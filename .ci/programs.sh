@@ -4,14 +4,15 @@
 
 # shellcheck source=/dev/null
 . bin/find-jdk.sh
+root=$PWD find_jdk javac
 export CGO_CFLAGS=-O0 # the Go example compiles SQLite
 
 programs=${XDG_CACHE_HOME:-$HOME/.cache}/sierradb/programs
 
-# Prints the output of an installation only if it fails. The tests that need the program then skip themselves.
+# Prints the output of an installation only if it fails. A server that a package starts must not inherit the locks.
 install() { # name, arguments of its function
-  "install_$1" "${@:2}" >"${work:?}/install.log" 2>&1 </dev/null \
-    || { tail "$work/install.log" && echo "cannot install $*"; } >&2
+  "install_$1" "${@:2}" >"${work:?}/install.log" 2>&1 </dev/null 8>&- 9>&- \
+    || { tail "$work/install.log" && echo "cannot install $*" | tee -a "$work/install.skips"; } >&2
 }
 
 update_packages() {
@@ -73,8 +74,9 @@ install_containers() {
 
 install_programs() {
   echo "== installing any missing programs"
-  root=$PWD find_jdk javac
   mkdir -p "$programs"
+  exec 8>"$programs/lock" # all clones share the programs
+  flock 8
   install package redis-tools /usr/bin/redis-cli
   install package jq /usr/bin/jq
   install package busybox /bin/busybox
@@ -91,11 +93,11 @@ install_programs() {
   install recent_node
   install conda mysql mysql-server
   export MYSQLD=$programs/mysql/bin/mysqld # not on the PATH, where MariaDB has programs of the same names
-  install conda kubernetes etcd kubernetes-server kubernetes-client
+  install conda kubernetes etcd kubernetes-server kubernetes-client # for bin/soak, which must not change the keys
   install promtool
   install containers
   install kafka
-  list_programs >"$work/programs" 2>/dev/null || true
+  exec 8>&-
 }
 
 # Prints what decides the result of a check besides the project's files. A missing program prints nothing.
@@ -120,4 +122,4 @@ list_programs() {
   env | grep -E '^(SIERRA_|MAVEN_|_?JAVA_|JDK_|PYTEST_|GOFLAGS|NODE_OPTIONS)' | LC_ALL=C sort
 }
 
-describe_machine() { cat "$work/programs"; }
+describe_machine() { list_programs 2>/dev/null || true; }

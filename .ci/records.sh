@@ -27,11 +27,17 @@ archive_files() {
     --ignore-failed-read --warning=no-failed-read --warning=no-file-changed --null --files-from=-
 }
 
+list_inputs() { # inputs
+  list_files "$@" && list_files . "${exclude_claimed[@]}"
+}
+
 key_of() { # inputs
-  {
-    describe_machine
-    { list_files "$@" && list_files . "${exclude_claimed[@]}"; } | archive_files
-  } | sha256sum | cut -d ' ' -f 1
+  { describe_machine && list_inputs "$@" | archive_files; } | sha256sum | cut -d ' ' -f 1
+}
+
+# Unlike a key, these times also reveal a change that was reverted. A deleted file has no line.
+change_times_of() { # inputs
+  list_inputs "$@" | { xargs -0 stat --format '%n %z' -- 2>/dev/null || true; } | LC_ALL=C sort
 }
 
 record_of() { # check, key

@@ -23,6 +23,7 @@ check code 'step code' src
 check pages 'step pages' docs
 check lint 'step lint' .
 read_arguments "$@"
+lock_clone
 in_background run_in_turn "${checks[@]}"
 wait $! || true
 summarize
@@ -113,6 +114,18 @@ class ChecksTest(unittest.TestCase):
         self.assertEqual(self.run_checks("code"), ["code"])
         (self.project / "src/New.java").unlink()
         self.assertEqual(self.run_checks("code"), ["code"])
+
+    def test_reverted_change_during_a_check_is_not_recorded(self):
+        self.run_checks("code", ON_code="echo >src/Main.java && git checkout --quiet src")
+        self.assertEqual(self.run_checks("code"), ["code"])
+
+    def test_second_run_in_a_clone_is_rejected(self):
+        self.run_checks("code", ON_code="bash run pages", status=1)
+        self.assertIn("another run is using this clone", self.output)
+
+    def test_leftover_process_ends_with_the_run(self):
+        self.run_checks("code", ON_code="exec 5>../held && flock 5 && { sleep 600 & }")
+        subprocess.run(["flock", "--nonblock", self.home / "held", "true"], check=True)
 
     def test_interrupted_run_continues_with_the_interrupted_check(self):
         with self.start(ON_pages="sleep 600") as process:

@@ -34,4 +34,6 @@ jobs:
         uses: actions/upload-artifact@v7
         with:
           name: test-reports
-          path: "**/target/surefire-reports"
+          path: |
+            target/checks
+            **/target/surefire-reports

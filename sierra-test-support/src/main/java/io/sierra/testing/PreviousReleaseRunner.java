@@ -39,10 +39,12 @@ final class PreviousReleaseRunner implements TestExecutionListener {
     private final Set<String> intended = new TreeSet<>();
     private final Set<String> failedOrSkipped = new HashSet<>();
     private final List<String> problems = new ArrayList<>();
+    private final PrintStream skips;
     private int passed;
 
-    /** Takes the text of an {@code intended-differences.txt}. */
-    PreviousReleaseRunner(String differences) {
+    /** Takes the text of an {@code intended-differences.txt}, and the stream for skipped tests. */
+    PreviousReleaseRunner(String differences, PrintStream skips) {
+        this.skips = skips;
         boolean hasReason = false;
         for (String line : differences.lines().toList()) {
             hasReason = line.matches("Reason: +\\S.*") || (hasReason && !line.isBlank());
@@ -63,7 +65,7 @@ final class PreviousReleaseRunner implements TestExecutionListener {
         Thread.currentThread()
                 .setUncaughtExceptionHandler((thread, e) -> e.printStackTrace(console));
         PreviousReleaseRunner runner =
-                new PreviousReleaseRunner(Files.readString(Path.of(arguments[1])));
+                new PreviousReleaseRunner(Files.readString(Path.of(arguments[1])), console);
         String selected = System.getProperty(SELECTED);
         List<String> problems =
                 runner.run(
@@ -108,7 +110,8 @@ final class PreviousReleaseRunner implements TestExecutionListener {
                                 .configurationParameter(
                                         "junit.jupiter.execution.timeout.default", "3m")
                                 .build(),
-                        this);
+                        this,
+                        new SkippedTestPrinter(skips));
         intended.stream()
                 .filter(test -> !failedOrSkipped.contains(test))
                 .forEach(test -> problems.add("Stale entry, which matches no failure: " + test));

@@ -138,6 +138,15 @@ public final class PreviousReleaseSuite {
             fail("The tests of release " + RELEASE + " fail with this build:\n" + output);
         }
         System.out.print(output);
+        output.lines()
+                .filter(line -> line.startsWith(SkippedTestPrinter.PREFIX))
+                .forEach(PreviousReleaseSuite::reportSkip);
+    }
+
+    /** The skip fails no run, because the current version of the test reports a missing program. */
+    private static void reportSkip(String line) {
+        String details = line.replace(SkippedTestPrinter.PREFIX, "");
+        new SkippedTestPrinter().print("release " + RELEASE, "not applicable here: " + details);
     }
 
     private boolean succeeds(Path directory, List<String> command)

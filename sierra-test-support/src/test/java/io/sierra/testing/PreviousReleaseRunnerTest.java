@@ -1,14 +1,19 @@
 package io.sierra.testing;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class PreviousReleaseRunnerTest {
     private static final String LISTED = "Reason: A correction.\n  Example#fails\n";
+
+    private final ByteArrayOutputStream skips = new ByteArrayOutputStream();
 
     /** Stands for a released test. Surefire does not run static nested classes itself. */
     static class Example {
@@ -34,6 +39,7 @@ final class PreviousReleaseRunnerTest {
     @Test
     void listedTest_mayFailOrBeSkipped() {
         assertThat(run(LISTED + "  Example#lacksADatabase")).isEmpty();
+        assertThat(skips.toString(UTF_8)).startsWith("SKIPPED: Example#lacksADatabase");
     }
 
     @Test
@@ -61,13 +67,13 @@ final class PreviousReleaseRunnerTest {
         assertThat(runSelected("", "Example")).singleElement().asString().contains("Example#fails");
     }
 
-    private static List<String> runSelected(String differences, String name) {
-        return new PreviousReleaseRunner(differences)
+    private List<String> runSelected(String differences, String name) {
+        return new PreviousReleaseRunner(differences, new PrintStream(skips, true, UTF_8))
                 .run(List.of(selectClass(Example.class)), name::equals, List.of());
     }
 
-    private static List<String> run(String differences, String... excluded) {
-        return new PreviousReleaseRunner(differences)
+    private List<String> run(String differences, String... excluded) {
+        return new PreviousReleaseRunner(differences, new PrintStream(skips, true, UTF_8))
                 .run(List.of(selectClass(Example.class)), name -> true, List.of(excluded));
     }
 }

@@ -35,7 +35,9 @@ final class IoModelTest {
 
     @Test
     void epoll_loadsFromTheLibraryPathWithoutUnpacking() throws Exception {
-        assumeTrue(Epoll.isAvailable() && System.getProperty("os.arch").equals("amd64"));
+        assumeTrue(
+                Epoll.isAvailable() && System.getProperty("os.arch").equals("amd64"),
+                "needs epoll on amd64");
         assertThat(runPrinter()).startsWith("nio ").contains("/proc/self");
 
         try (InputStream library = Epoll.class.getResourceAsStream("/META-INF/native/" + LIBRARY)) {

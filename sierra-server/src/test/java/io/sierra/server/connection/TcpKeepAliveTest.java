@@ -43,7 +43,7 @@ class TcpKeepAliveTest {
     @CsvSource({"300, 100", "2, 1"})
     void epoll_setsTheSameProbeOptionsAsRedis(int idleSeconds, int intervalSeconds)
             throws Exception {
-        assumeTrue(Epoll.isAvailable());
+        assumeTrue(Epoll.isAvailable(), "needs epoll");
 
         assertThat(optionsOfAClient(IoModel.epoll(), idleSeconds, EPOLL))
                 .containsExactly(1, idleSeconds, intervalSeconds, 3);

@@ -32,7 +32,7 @@ final class InodeShortageTest {
     /** The mount belongs to a child process, and ends with that process. */
     @Test
     void failureWithoutInodes_saysSo() throws IOException {
-        assumeTrue(SystemCall.IS_AVAILABLE);
+        assumeTrue(SystemCall.IS_AVAILABLE, "needs native system calls");
         String script =
                 "exec unshare --mount sh -c 'mount -t tmpfs -o size=1m,nr_inodes=1 tmpfs \"$0\" &&"
                         + " echo && read end' \"$0\"";
