@@ -5,6 +5,7 @@ import io.sierra.cluster.ClusterStatus.Member;
 import io.sierra.server.info.internal.ClusterNodes;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -46,8 +47,8 @@ final class ClusterResizeCommand extends NodeChangeCommand {
     }
 
     @Override
-    int nodeCountAfter(ClusterStatus before) {
-        return nodes;
+    Optional<Integer> nodeCountAfter() {
+        return Optional.of(nodes);
     }
 
     private String nextStep(ClusterStatus status) {

@@ -31,21 +31,23 @@ abstract class NodeChangeCommand extends RemoteCommand {
     /** Describes the accepted change and the operator's next step. */
     abstract String confirmation() throws IOException;
 
-    /** Returns the number of nodes after the change. */
-    abstract int nodeCountAfter(ClusterStatus before);
+    /** Returns the number of nodes after the accepted change, unless that number is unavailable. */
+    abstract Optional<Integer> nodeCountAfter() throws IOException;
 
     @Override
     public final Integer call() {
         try {
             Optional<ClusterStatus> before = statusIfPermitted();
+            Optional<Integer> maxReplicas;
             if (isDryRun) {
-                printPlan();
+                maxReplicas = Optional.of(printPlan());
             } else {
                 ServerInfo.ask(server(), TIMEOUT, request().toArray());
                 out().println(confirmation());
+                maxReplicas = nodeCountAfter();
             }
             before.ifPresentOrElse(
-                    this::warnOfFewerReplicas,
+                    status -> maxReplicas.ifPresent(max -> warnOfFewerReplicas(status, max)),
                     () ->
                             out().println(
                                             "note: without permission for INFO, the command cannot"
@@ -69,8 +71,7 @@ abstract class NodeChangeCommand extends RemoteCommand {
         }
     }
 
-    private void warnOfFewerReplicas(ClusterStatus before) {
-        int replicas = nodeCountAfter(before);
+    private void warnOfFewerReplicas(ClusterStatus before, int replicas) {
         if (replicas < before.replicationFactor()) {
             out().printf(
                             "warning: each partition keeps only %d of its %d replicas%s%n",
@@ -80,7 +81,8 @@ abstract class NodeChangeCommand extends RemoteCommand {
         }
     }
 
-    private void printPlan() throws IOException {
+    /** Returns the planned number of replicas per partition. */
+    private int printPlan() throws IOException {
         List<RespValue> reply =
                 ServerInfo.list(
                         server(),
@@ -101,6 +103,7 @@ abstract class NodeChangeCommand extends RemoteCommand {
         out().println("nodes: " + plan.get("nodes"));
         out().println("replicas per partition: " + plan.get("replication_factor"));
         out().println("survives the loss of a zone: " + plan.get("survives_zone_loss"));
+        return Integer.parseInt(String.valueOf(plan.get("replication_factor")));
     }
 
     /** Returns the message for an error reply, without the error code. */

@@ -1,7 +1,9 @@
 package io.sierra.server.cli.cluster;
 
 import io.sierra.cluster.ClusterStatus;
+import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -28,9 +30,10 @@ final class RemoveCommand extends NodeChangeCommand {
         return List.of("ERESIZE", "REMOVE", "" + index);
     }
 
+    /** Asks the server, because a resize may have taken effect just before the removal. */
     @Override
-    int nodeCountAfter(ClusterStatus before) {
-        return before.nodeCount() - 1;
+    Optional<Integer> nodeCountAfter() throws IOException {
+        return statusIfPermitted().map(ClusterStatus::nodeCount);
     }
 
     @Override
