@@ -43,11 +43,13 @@ import java.util.stream.Stream;
         cacheMode = CacheMode.PER_CLASS)
 @ArchTag("system") // importing all classes takes ten seconds, and ArchUnit ignores @SystemTest
 final class ArchitectureTest {
-    /** Excludes the test classes of all modules, in directories and in jars. */
+    /** Excludes the test classes of all modules, in directories and in jars, and the fixtures. */
     static final class MainCode implements ImportOption {
         @Override
         public boolean includes(Location location) {
-            return !location.contains("/test-classes/") && !location.contains("-tests.jar");
+            return !location.contains("/test-classes/")
+                    && !location.contains("-tests.jar")
+                    && !location.contains("/io/sierra/testing/");
         }
     }
 

@@ -1,6 +1,7 @@
 package io.sierra.server.cli;
 
 import static io.sierra.server.testing.ProgramAssumptions.assumeInstalled;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -439,7 +440,7 @@ final class LauncherScriptTest {
         Path file = project.resolve(name);
         Files.createDirectories(file.getParent());
         Files.writeString(file, "");
-        for (Path path = file; !path.equals(project); path = path.getParent()) {
+        for (Path path = file; !path.equals(project); path = requireNonNull(path.getParent())) {
             Files.setLastModifiedTime(path, FileTime.from(Instant.now().plusSeconds(-100)));
         }
         return file;

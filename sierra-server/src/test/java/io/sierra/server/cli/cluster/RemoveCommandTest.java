@@ -17,15 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code cluster remove} against a fake node that reports three nodes until the removal. */
 final class RemoveCommandTest {
-    private static final String STATUS =
-            """
-            cluster_enabled:1
-            cluster_this_node:0
-            cluster_size:%1$d
-            cluster_replication_factor:%1$d
-            cluster_waits_for:
-            """;
-
     @TempDir Path home;
     private int nodeCount = 3;
 
@@ -70,7 +61,15 @@ final class RemoveCommandTest {
         return switch (command) {
             case "HELLO" -> "%1\r\n+num_partitions\r\n:8\r\n";
             case "INFO" -> {
-                String status = STATUS.formatted(nodeCount);
+                String status =
+                        """
+                        cluster_enabled:1
+                        cluster_this_node:0
+                        cluster_size:%1$d
+                        cluster_replication_factor:%1$d
+                        cluster_waits_for:
+                        """
+                                .formatted(nodeCount);
                 yield "$" + status.length() + "\r\n" + status + "\r\n";
             }
             case "ERESIZE" -> {
