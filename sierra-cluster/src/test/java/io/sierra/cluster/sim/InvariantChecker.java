@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 
 /** Records what all replicas do, and checks the invariants of docs/internals/replication.md. */
@@ -308,5 +309,15 @@ final class InvariantChecker {
 
     long confirmedIndex() {
         return confirmed.size();
+    }
+
+    Optional<Configuration> committedConfiguration() {
+        for (SimulatedEntry entry : confirmedEntries.reversed()) {
+            Configuration configuration = entry.configuration();
+            if (configuration != null) {
+                return Optional.of(configuration);
+            }
+        }
+        return Optional.empty();
     }
 }

@@ -277,7 +277,9 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
                 nodes.stream()
                         .filter(SimulatedNode::isUp)
                         .allMatch(other -> isWholeFor(other.log.configuration()));
-        if (isEverybodyThere && nodes.stream().allMatch(SimulatedNode::isUp)) {
+        // A crash can undo the newest configuration in every log, unless it is committed.
+        boolean keepsQuorum = history.committedConfiguration().map(this::isWholeFor).orElse(true);
+        if (isEverybodyThere && keepsQuorum && nodes.stream().allMatch(SimulatedNode::isUp)) {
             node.loseDisk(++incarnations);
             if (hasClones && random.nextInt(5) > 0) {
                 startClone(node);
@@ -360,7 +362,7 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
                     && target().contains(node.member)
                     && node.log.room == UNLIMITED) {
                 throw InvariantChecker.violation(
-                        "%s has not heard of all orders".formatted(node.member));
+                        "%s has not reached the commit index".formatted(node.member));
             }
         }
     }

@@ -55,6 +55,11 @@ final class ReplicationSimulationTest {
         assertThat(clones).isPositive();
     }
 
+    @Test
+    void growingPartition_losesNoDiskBeforeItsThirdVoterIsCommitted() {
+        assertThat(failureOf(1886385430686861159L)).isEmpty();
+    }
+
     private static InvariantChecker historyOf(long seed) {
         return run(seed).history();
     }
