@@ -397,7 +397,7 @@ final class ArchiveTest {
 
         erase();
 
-        assertThat(store.eraseStatus(null).problem()).contains("another data directory", "cp -rL");
+        assertThat(store.eraseStatus(null).problem()).contains("another data directory", "cp -RL");
         assertThat(move().problem()).contains("another data directory");
         assertThat(copies()).isEqualTo(files);
         store.close();

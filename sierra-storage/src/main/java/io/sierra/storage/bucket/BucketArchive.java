@@ -50,7 +50,7 @@ public final class BucketArchive {
 
     /** Advice for a copied data directory that still has the links of the original. */
     private static final String COPY_WITHOUT_LINKS =
-            "stop the server and make the copy again with cp -rL";
+            "stop the server and make the copy again with cp -RL";
 
     private final int bucketId;
     private final BucketFiles files;

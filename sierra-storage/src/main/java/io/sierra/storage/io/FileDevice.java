@@ -47,7 +47,8 @@ public final class FileDevice implements Device {
     /** False on Windows, which cannot sync a directory but writes its entries through. */
     static final boolean DIRECTORIES_CAN_BE_FORCED = File.separatorChar == '/';
 
-    private static final Set<String> COPY_ON_WRITE_TYPES = Set.of("bcachefs", "btrfs", "zfs");
+    private static final Set<String> COPY_ON_WRITE_TYPES =
+            Set.of("apfs", "bcachefs", "btrfs", "zfs");
 
     private static final OpenOption[] UNCACHED_WRITE = uncached(WRITE);
     private static final OpenOption[] UNCACHED_READ = uncached(READ);
