@@ -1,5 +1,9 @@
 package io.sierra.storage;
 
+import io.sierra.storage.internal.ChecksumUpgrade;
+import io.sierra.storage.io.internal.CorruptFileException;
+import io.sierra.storage.io.internal.ChecksummedFile;
+import java.util.Arrays;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSetter;
@@ -13,7 +17,6 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.backup.internal.BackupDirectoryLayout;
-import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import java.io.IOException;
@@ -99,8 +102,12 @@ public record MetaFile(
      */
     static MetaFile openOrCreate(Device device, StoreOptions options) throws IOException {
         if (device.exists(PATH)) {
-            MetaFile meta = read(device);
+            byte[] file = contents(device);
+            MetaFile meta = parse(file, device);
             meta.check(device, options);
+            if (!ChecksummedFile.hasChecksum(file)) {
+                ChecksumUpgrade.run(device, meta.bucketCount, PATH);
+            }
             return meta;
         }
         if (device.exists(BackupDirectoryLayout.UNFINISHED_RESTORE)) {
@@ -136,16 +143,24 @@ public record MetaFile(
      * @throws IOException if the file is missing or corrupt, or has an unsupported format version
      */
     public static MetaFile read(Device device) throws IOException {
+        return parse(contents(device), device);
+    }
+
+    private static byte[] contents(Device device) throws IOException {
         try (DeviceFile file = device.openForReading(PATH)) {
             ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), 1 << 16));
             fill(bytes, file, device);
-            try (JsonParser json = JSON.createParser(bytes.array(), 0, bytes.position())) {
-                Set<String> features = new TreeSet<>();
-                return of(fields(json, device, features), features);
-            }
+            return Arrays.copyOf(bytes.array(), bytes.position());
+        }
+    }
+
+    private static MetaFile parse(byte[] file, Device device) throws IOException {
+        try (JsonParser json = JSON.createParser(ChecksummedFile.verified(file))) {
+            Set<String> features = new TreeSet<>();
+            return of(fields(json, device, features), features);
         } catch (JsonProcessingException e) {
             throw damaged(device, e.getOriginalMessage(), e);
-        } catch (IllegalArgumentException e) {
+        } catch (CorruptFileException | IllegalArgumentException e) {
             throw damaged(device, String.valueOf(e.getMessage()), e);
         }
     }
@@ -329,7 +344,7 @@ public record MetaFile(
 
     private static DamagedException damaged(Device device, String problem, Exception cause) {
         return new DamagedException(
-                "%s is corrupt; restore it from a backup with 'sierradb repair --from TARGET': %s"
+                "%s is corrupt; restore it from a backup with 'sierradb repair --from TARGET': %s. A cluster node can instead start with an empty data directory, if other nodes have their data; keep the old directory"
                         .formatted(device.describe(PATH), problem),
                 cause);
     }
@@ -362,7 +377,7 @@ public record MetaFile(
             json.writeNumberField(SEGMENT_SIZE_FIELD, segmentSizeBytes);
             json.writeEndObject();
         }
-        AtomicFile.write(device, PATH, (text + "\n").getBytes(StandardCharsets.UTF_8));
+        ChecksummedFile.write(device, PATH, (text + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
     private void check(Device device, StoreOptions options) throws IOException {

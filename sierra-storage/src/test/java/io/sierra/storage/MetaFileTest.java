@@ -3,6 +3,7 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.storage.io.internal.ChecksummedFile;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
@@ -56,6 +57,10 @@ final class MetaFileTest {
             file.read(bytes, 0);
             return StandardCharsets.UTF_8.decode(bytes.flip()).toString();
         }
+    }
+
+    private String textWithoutChecksum() throws IOException {
+        return new String(ChecksummedFile.read(disk, "meta.json"), StandardCharsets.UTF_8);
     }
 
     private void write(String json) throws IOException {
@@ -176,7 +181,7 @@ final class MetaFileTest {
     @Test
     void write_producesTheReleasedFileFormat() throws IOException {
         new MetaFile(1, UUID.fromString(STORE_ID), 8, 2, 1 << 20).write(disk);
-        assertThat(metaJson())
+        assertThat(textWithoutChecksum())
                 .isEqualTo(
                         """
                         {
@@ -254,7 +259,7 @@ final class MetaFileTest {
     @Test
     void segmentOfAnotherStore_isNotServed() throws IOException {
         String id = metaJson().replaceAll("(?s).*\"store_id\" *: *\"([^\"]*)\".*", "$1");
-        write(metaJson().replace(id, "00000000-0000-4000-8000-000000000001"));
+        write(textWithoutChecksum().replace(id, "00000000-0000-4000-8000-000000000001"));
         try (EventStore store = EventStore.open(disk, OPTIONS)) {
             for (int partitionId = 0; partitionId < 8; partitionId++) {
                 assertThat(store.bucket(partitionId % 2).damageOf(partitionId))

@@ -47,15 +47,7 @@ public record Identity(
 
     /** Reads the identity from the data directory; throws if the file is missing or corrupt. */
     public static Identity read(Device device) throws IOException {
-        return ClusterStateFile.read(
-                device,
-                PATH,
-                Identity.class,
-                "is corrupt, so this node cannot join the cluster. Keep the data directory, which"
-                    + " may have the last copy of some events. If other nodes have their data,"
-                    + " restart this node with an empty data directory, and check `sierradb cluster"
-                    + " status`. If no other node has survived, delete only this file, and this"
-                    + " node will found a new cluster");
+        return ClusterStateFile.read(device, PATH, Identity.class);
     }
 
     /** Persists the identity, which must happen before it is announced to other nodes. */

@@ -1,5 +1,6 @@
 package io.sierra.cluster.membership;
 
+import io.sierra.storage.io.AtomicFile;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.sierra.cluster.membership.internal.ClusterStateFile;
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
 @Internal
 public final class RemovedReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(RemovedReplicas.class);
-    private static final String PATH = "cluster-removed-replicas.json";
+    private static final String PATH = ClusterStateFile.REMOVED_REPLICAS;
 
     private final Map<Integer, Removal> removals = new ConcurrentHashMap<>();
     private Map<Integer, Removal> saved = Map.of();
@@ -46,6 +47,7 @@ public final class RemovedReplicas {
 
     /** Loads the removals, unless they date from a cluster that this node has left. */
     public void load(Device device, @Nullable UUID clusterId) throws IOException {
+        ClusterStateFile.requireFloors(device);
         if (device.exists(PATH)) {
             Contents contents = ClusterStateFile.read(device, PATH, Contents.class);
             if (Objects.equals(clusterId, contents.clusterId) && contents.partitions != null) {
@@ -72,6 +74,9 @@ public final class RemovedReplicas {
         try {
             Map<Integer, Removal> current = new TreeMap<>(removals);
             ClusterStateFile.write(device, PATH, new Contents(clusterId, current, all));
+            if (!all.isEmpty() && !device.exists(ClusterStateFile.FLOORS_MARK)) {
+                AtomicFile.write(device, ClusterStateFile.FLOORS_MARK, new byte[0]);
+            }
             floors.putAll(raised);
             saved = current;
             hasWarned = false;

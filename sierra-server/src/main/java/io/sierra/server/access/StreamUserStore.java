@@ -260,7 +260,7 @@ final class StreamUserStore implements UserStore {
             return;
         }
         try {
-            users = lines.parse(Files.readString(cacheFile, StandardCharsets.UTF_8));
+            users = lines.parse(UserCacheFile.read(cacheFile));
             publish();
             loaded.countDown();
         } catch (IOException | RuleException e) {
@@ -276,15 +276,8 @@ final class StreamUserStore implements UserStore {
         if (cacheFile == null) {
             return;
         }
-        String text =
-                AclFileFormat.format(
-                        users.values(),
-                        "Cached copy of the user accounts, which the server reads at startup.",
-                        "Do not edit: the server overwrites this file. Use ACL SETUSER instead.");
         try {
-            if (!Files.exists(cacheFile) || !Files.readString(cacheFile).equals(text)) {
-                PrivateFileWriter.write(cacheFile, text);
-            }
+            UserCacheFile.write(cacheFile, users.values());
         } catch (IOException e) {
             LOG.warn(
                     "cannot write the cached user accounts to {}: {}",

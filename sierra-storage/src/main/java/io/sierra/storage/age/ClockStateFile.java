@@ -2,6 +2,7 @@ package io.sierra.storage.age;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.storage.io.internal.ChecksummedFile;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
@@ -16,9 +17,14 @@ import java.util.stream.Collectors;
  * milliseconds since the Unix epoch, and each list holds one segment count per bucket.
  *
  * <pre>
- * look 1798286400000 0 12,11,12,13
+ * look 1798286400000 0 +12,11,12,13
  * doubt 1797000000000 7,7,8,7 9,8,8,8
+ * doubt 3735928559 0,0,0,0 0,0,0,0
  * </pre>
+ *
+ * <p>Releases before 0.10.0 reject even a blank line, so the checksum of a {@link ChecksummedFile}
+ * is written as the time of an empty range. The plus sign announces this last line. Those releases
+ * parse the sign, and drop it when they rewrite the file.
  *
  * @param checkedMillis time of the last clock check; {@link #UNCHECKED} while checks are paused
  * @param jumpMillis size of the first jump that no operator has confirmed; 0 if there is none
@@ -31,6 +37,8 @@ record ClockStateFile(
         List<UntrustedRange> untrusted) {
     static final String PATH = "clock.txt";
     static final long UNCHECKED = Long.MIN_VALUE;
+
+    private static final String HAS_CHECKSUM = "+";
 
     /** The segments created while the clock was untrusted, and when an operator confirmed it. */
     record UntrustedRange(long confirmedMillis, List<Integer> first, List<Integer> end) {
@@ -49,7 +57,8 @@ record ClockStateFile(
         if (!device.exists(PATH)) {
             return none(bucketCount);
         }
-        List<String> lines = new String(AtomicFile.read(device, PATH), UTF_8).lines().toList();
+        String text = new String(AtomicFile.read(device, PATH), UTF_8);
+        List<String> lines = verified(text, bucketCount).lines().toList();
         String[] look = wordsOf(lines.isEmpty() ? "" : lines.getFirst(), "look");
         List<UntrustedRange> untrusted = new ArrayList<>();
         for (String line : lines.subList(1, lines.size())) {
@@ -65,6 +74,24 @@ record ClockStateFile(
                 Long.parseLong(look[2]),
                 listOf(look[3], bucketCount),
                 untrusted);
+    }
+
+    /** Returns the text without its checksum. */
+    private static String verified(String file, int bucketCount) {
+        if (!file.contains(HAS_CHECKSUM)) {
+            return file;
+        }
+        String text = file.substring(0, file.lastIndexOf('\n', file.length() - 2) + 1);
+        if (!file.equals(withChecksum(text, bucketCount))) {
+            throw new IllegalArgumentException("the checksum does not match");
+        }
+        return text;
+    }
+
+    private static String withChecksum(String text, int bucketCount) {
+        String zeros = textOf(Collections.nCopies(bucketCount, 0));
+        long checksum = ChecksummedFile.checksumOf(text.getBytes(UTF_8));
+        return text + "doubt " + checksum + " " + zeros + " " + zeros + "\n";
     }
 
     private static String[] wordsOf(String line, String first) {
@@ -89,14 +116,13 @@ record ClockStateFile(
     }
 
     void write(Device device) throws IOException {
-        StringBuilder text =
-                new StringBuilder(
-                        "look " + checkedMillis + " " + jumpMillis + " " + textOf(segments));
+        StringBuilder text = new StringBuilder("look " + checkedMillis + " " + jumpMillis);
+        text.append(' ').append(HAS_CHECKSUM).append(textOf(segments));
         for (UntrustedRange doubt : untrusted) {
             text.append("\ndoubt ").append(doubt.confirmedMillis);
             text.append(' ').append(textOf(doubt.first)).append(' ').append(textOf(doubt.end));
         }
-        AtomicFile.write(device, PATH, text.append('\n').toString().getBytes(UTF_8));
+        AtomicFile.write(device, PATH, withChecksum(text + "\n", segments.size()).getBytes(UTF_8));
     }
 
     private static String textOf(List<Integer> numbers) {

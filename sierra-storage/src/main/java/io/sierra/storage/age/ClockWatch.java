@@ -1,5 +1,6 @@
 package io.sierra.storage.age;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
@@ -55,6 +56,20 @@ public final class ClockWatch {
             throws IOException {
         new ClockStateFile(time.toEpochMilli(), /* jumpMillis= */ 0, segments, List.of())
                 .write(device);
+    }
+
+    /** Throws if a store's saved clock state is corrupt. */
+    @Internal
+    public static void verifyFile(Device device, int bucketCount) throws IOException {
+        try {
+            var _ = ClockStateFile.read(device, bucketCount);
+        } catch (IllegalArgumentException e) {
+            throw new IOException(
+                    device.describe(ClockStateFile.PATH)
+                            + " is corrupt: retention by DAYS is paused on this node until you"
+                            + " confirm the time with `ERETAIN CLOCK <today's date>`",
+                    e);
+        }
     }
 
     /** Reads the clock, and compares it with the previous check. */

@@ -14,7 +14,7 @@ import java.util.Optional;
  * Intent records for files in cold storage that may have no link: the file is being written or in
  * its grace period, or its link is being replaced. Only a file with such a note is ever deleted.
  * Each note is a file in {@code buckets/N/archiving} that is named after the segment and holds the
- * link target.
+ * link target. The name ends with the hash of that target, which serves as the checksum.
  */
 public final class ArchiveNotes {
     private static final String SUFFIX = ".note";
@@ -30,12 +30,11 @@ public final class ArchiveNotes {
     }
 
     static String pathOf(SegmentId segment, ArchivedFile file) {
-        return "%s/%s%08x%s"
-                .formatted(
-                        directoryOf(segment.bucketId()),
-                        prefixOf(segment),
-                        file.target().hashCode(),
-                        SUFFIX);
+        return directoryOf(segment.bucketId()) + "/" + prefixOf(segment) + suffixOf(file);
+    }
+
+    private static String suffixOf(ArchivedFile file) {
+        return "%08x%s".formatted(file.target().hashCode(), SUFFIX);
     }
 
     /** Writes a note for the segment's archived file, if any. Call before replacing the link. */
@@ -85,18 +84,41 @@ public final class ArchiveNotes {
             throws IOException {
         List<ArchivedFile> found = new ArrayList<>();
         for (String name : device.list(directory)) {
-            if (name.startsWith(prefix) && name.endsWith(SUFFIX)) {
-                byte[] target = AtomicFile.read(device, directory + "/" + name);
-                found.add(new ArchivedFile(new String(target, StandardCharsets.UTF_8)));
+            if (name.startsWith(prefix) && isNote(name)) {
+                found.add(readNote(device, directory + "/" + name));
             }
         }
         return found;
     }
 
+    private static ArchivedFile readNote(Device device, String path) throws IOException {
+        ArchivedFile file =
+                new ArchivedFile(new String(AtomicFile.read(device, path), StandardCharsets.UTF_8));
+        if (!path.endsWith(suffixOf(file))) {
+            throw new IOException(
+                    device.describe(path)
+                            + " is corrupt: stop the server and delete the file. In this node's"
+                            + " directory in cold storage, also delete each copy of that segment"
+                            + " that its data.evts does not link to, because no erasure would reach"
+                            + " the copy");
+        }
+        return file;
+    }
+
+    /** Throws if a note of the bucket is corrupt. */
+    @Internal
+    public static void verify(Device device, int bucketId) throws IOException {
+        var _ = read(device, directoryOf(bucketId), "");
+    }
+
+    private static boolean isNote(String name) {
+        return name.matches("\\d{1,9}-.*") && name.endsWith(SUFFIX);
+    }
+
     /** Numbers of the segments that have notes. */
     static List<Integer> segments(Device device, int bucketId) throws IOException {
         return device.list(directoryOf(bucketId)).stream()
-                .filter(name -> name.matches("\\d{1,9}-.*") && name.endsWith(SUFFIX))
+                .filter(ArchiveNotes::isNote)
                 .map(name -> Integer.valueOf(name.substring(0, name.indexOf('-'))))
                 .distinct()
                 .toList();

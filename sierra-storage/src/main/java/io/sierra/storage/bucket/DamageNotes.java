@@ -1,17 +1,16 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.io.internal.CorruptFileException;
+import io.sierra.storage.io.internal.ChecksummedFile;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
-import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.util.Collection;
@@ -103,10 +102,9 @@ public final class DamageNotes {
 
     /** Loads the file, and returns the parse error or null. */
     private @Nullable String load() throws IOException {
-        try (DeviceFile file = device.openForReading(path)) {
-            ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(file.size()));
-            file.read(bytes, 0);
-            Contents contents = Json.MAPPER.readValue(bytes.array(), Contents.class);
+        try {
+            Contents contents =
+                    Json.MAPPER.readValue(ChecksummedFile.read(device, path), Contents.class);
             if (contents == null) {
                 return "the file is empty";
             }
@@ -117,6 +115,8 @@ public final class DamageNotes {
             return null; // deleted concurrently
         } catch (JsonProcessingException e) {
             return e.getOriginalMessage();
+        } catch (CorruptFileException e) {
+            return e.getMessage();
         } catch (IOException e) {
             // Not treated as corruption: the error may be transient, and there is no other copy.
             throw new IOException(
@@ -199,7 +199,7 @@ public final class DamageNotes {
             String json =
                     Json.MAPPER.writeValueAsString(new Contents(FORMAT_VERSION, damages, unread))
                             + "\n";
-            AtomicFile.write(device, path, json.getBytes(StandardCharsets.UTF_8));
+            ChecksummedFile.write(device, path, json.getBytes(StandardCharsets.UTF_8));
         }
         saved = true;
     }

@@ -1,14 +1,13 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.io.internal.ChecksummedFile;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import io.sierra.storage.concurrent.Published;
-import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -18,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A bucket's compaction checkpoint, {@code erased.json}. If the file is lost, all tombstones are
- * processed again, which is harmless. One task at a time updates the checkpoint; any thread may
- * read it.
+ * A bucket's compaction checkpoint, {@code erased.json}. If the file is lost or corrupt, all
+ * tombstones are processed again, which is harmless. One task at a time updates the checkpoint; any
+ * thread may read it.
  */
 public final class EraseNotes {
     private static final Logger LOG = LoggerFactory.getLogger(EraseNotes.class);
@@ -57,9 +56,11 @@ public final class EraseNotes {
         EraseNotes notes = new EraseNotes(device, bucketId);
         try {
             if (device.exists(notes.path)) {
-                byte[] text = AtomicFile.read(device, notes.path);
+                byte[] text = ChecksummedFile.read(device, notes.path);
                 Contents contents = Json.MAPPER.readValue(text, Contents.class);
-                if (contents.formatVersion == FORMAT_VERSION && contents.carriedOut != null) {
+                if (contents != null
+                        && contents.formatVersion == FORMAT_VERSION
+                        && contents.carriedOut != null) {
                     notes.progress =
                             new Progress(
                                     new TreeMap<>(contents.carriedOut), contents.examinedSegments);
@@ -90,6 +91,26 @@ public final class EraseNotes {
     /** Returns the number of the partition's first tombstone that compaction has not applied. */
     long next(int partitionId) {
         return progress.carriedOut.getOrDefault(partitionId, 0L);
+    }
+
+    /**
+     * Forgets a partition's progress if it exceeds the number of tombstones in the log. The
+     * checksum cannot show this if an earlier release wrote the file, or if the log is older.
+     */
+    void checkAgainstLog(int partitionId, long tombstoneCount) {
+        if (next(partitionId) <= tombstoneCount) {
+            return;
+        }
+        LOG.warn(
+                "{} counts more tombstones than partition {} has, so all its tombstones will be"
+                        + " processed again",
+                device.describe(path),
+                partitionId);
+        try {
+            remove(Set.of(partitionId));
+        } catch (IOException e) {
+            LOG.warn("{} cannot be written: {}", device.describe(path), e.toString());
+        }
     }
 
     /** Records, for each partition id, the number up to which all tombstones are applied. */
@@ -123,9 +144,6 @@ public final class EraseNotes {
         byte[] json =
                 Json.MAPPER.writeValueAsBytes(
                         new Contents(FORMAT_VERSION, now.carriedOut, now.examinedSegments));
-        AtomicFile.write(
-                device,
-                path,
-                (new String(json, StandardCharsets.UTF_8) + "\n").getBytes(StandardCharsets.UTF_8));
+        ChecksummedFile.write(device, path, json);
     }
 }

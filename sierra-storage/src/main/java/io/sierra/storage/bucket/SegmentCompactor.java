@@ -2,6 +2,7 @@ package io.sierra.storage.bucket;
 
 import static io.sierra.storage.read.internal.EventViews.payloadOf;
 
+import io.sierra.storage.read.StreamKey;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.event.internal.ReasonRecord;
@@ -207,6 +208,10 @@ final class SegmentCompactor implements AutoCloseable {
 
     private boolean readTombstones(int partitionId, BucketReader reader, int openSegment)
             throws IOException {
+        if (notes().next(partitionId) > 0) {
+            StreamKey stream = StreamKey.of(Erasure.STREAM, partitionId);
+            notes().checkAgainstLog(partitionId, reader.lastIndexedVersion(stream) + 1);
+        }
         ScanRange tombstones =
                 new ScanRange(
                         notes().next(partitionId),

@@ -1,9 +1,10 @@
 package io.sierra.storage.check;
 
+import io.sierra.storage.io.internal.CorruptFileException;
+import io.sierra.storage.io.internal.ChecksummedFile;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -39,8 +40,10 @@ public record PendingRewind(long millis, Map<Integer, Long> ends, Set<Integer> f
                 try {
                     rewinds.add(
                             new ObjectMapper()
-                                    .readValue(AtomicFile.read(store, name), PendingRewind.class));
-                } catch (JsonProcessingException e) {
+                                    .readValue(
+                                            ChecksummedFile.read(store, name),
+                                            PendingRewind.class));
+                } catch (JsonProcessingException | CorruptFileException e) {
                     throw new IOException(
                             store.describe(name)
                                     + " is corrupt: delete the file, and reset the consumer groups"
@@ -63,7 +66,7 @@ public record PendingRewind(long millis, Map<Integer, Long> ends, Set<Integer> f
     }
 
     public PendingRewind write(Device store) throws IOException {
-        AtomicFile.write(store, path(), new ObjectMapper().writeValueAsBytes(this));
+        ChecksummedFile.write(store, path(), new ObjectMapper().writeValueAsBytes(this));
         return this;
     }
 

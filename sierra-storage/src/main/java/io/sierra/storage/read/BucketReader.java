@@ -354,7 +354,8 @@ public final class BucketReader {
         }
     }
 
-    long lastIndexedVersion(StreamKey stream) throws IOException {
+    @Internal
+    public long lastIndexedVersion(StreamKey stream) throws IOException {
         return index.lastStreamVersion(stream.high(), stream.low());
     }
 

@@ -15,13 +15,7 @@ public record LostDisks(Set<Member> members) {
     private static final String PATH = "cluster-lost.json";
 
     public static LostDisks read(Device device) throws IOException {
-        return device.exists(PATH)
-                ? ClusterStateFile.read(
-                        device,
-                        PATH,
-                        LostDisks.class,
-                        "is corrupt: copy the file from another node")
-                : NONE;
+        return device.exists(PATH) ? ClusterStateFile.read(device, PATH, LostDisks.class) : NONE;
     }
 
     public void write(Device device) throws IOException {

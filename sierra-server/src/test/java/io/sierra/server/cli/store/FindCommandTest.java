@@ -127,7 +127,9 @@ final class FindCommandTest {
         Path cold = Files.copy(onlyMatch(), mount.resolve("old.evts"));
         small.erase(USER);
         Path notes = Files.createDirectories(small.directory().resolve("buckets/00000/archiving"));
-        Files.writeString(notes.resolve("0-00000000.note"), cold.toString());
+        Files.writeString(
+                notes.resolve("0-%08x.note".formatted(cold.toString().hashCode())),
+                cold.toString());
         assertThat(onlyMatch()).isEqualTo(cold);
 
         Files.delete(cold);

@@ -1,10 +1,10 @@
 package io.sierra.storage.healing.internal;
 
+import io.sierra.storage.io.internal.ChecksummedFile;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.storage.bucket.HealableBucket;
-import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.segment.SegmentId;
@@ -59,7 +59,7 @@ final class HealingLog {
             return;
         }
         try {
-            contents = Json.MAPPER.readValue(AtomicFile.read(device, path), Contents.class);
+            contents = Json.MAPPER.readValue(ChecksummedFile.read(device, path), Contents.class);
             if (contents == null
                     || !contents.segments.values().stream()
                             .allMatch(
@@ -92,7 +92,7 @@ final class HealingLog {
     static boolean hasUnfinishedSegments(HealableBucket bucket) throws IOException {
         return bucket.device().exists(pathIn(bucket))
                 && !Json.MAPPER
-                        .readTree(AtomicFile.read(bucket.device(), pathIn(bucket)))
+                        .readTree(ChecksummedFile.read(bucket.device(), pathIn(bucket)))
                         .path("segments")
                         .isEmpty();
     }
@@ -135,7 +135,7 @@ final class HealingLog {
 
     private void write(Contents changed) throws IOException {
         device.requireLock();
-        AtomicFile.write(device, path, Json.MAPPER.writeValueAsBytes(changed));
+        ChecksummedFile.write(device, path, Json.MAPPER.writeValueAsBytes(changed));
         contents = changed;
     }
 }

@@ -1,5 +1,7 @@
 package io.sierra.server.cli.store;
 
+import io.sierra.cluster.membership.internal.ClusterStateFile;
+import io.sierra.storage.check.SmallFileCheck;
 import io.sierra.server.cli.tool.Progress;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
@@ -36,7 +38,7 @@ final class IntegrityCheckCommands {
 
         abstract long plannedBytes(StoreFiles files) throws IOException;
 
-        abstract CheckCounts check(StoreCheck check) throws IOException;
+        abstract CheckCounts check(StoreFiles files, CheckReport report) throws IOException;
 
         abstract long bytesPerSecond();
 
@@ -51,7 +53,7 @@ final class IntegrityCheckCommands {
                                 json,
                                 planned,
                                 bytesPerSecond());
-                return report.end(check(new StoreCheck(files, report)));
+                return report.end(check(files, report));
             } catch (UnreachableException e) {
                 return couldNotRun(e.getMessage());
             } catch (IOException e) {
@@ -90,8 +92,12 @@ final class IntegrityCheckCommands {
         }
 
         @Override
-        CheckCounts check(StoreCheck check) throws IOException {
-            return check.verify(StoreCheck.threads());
+        CheckCounts check(StoreFiles files, CheckReport report) throws IOException {
+            SmallFileCheck smallFiles = new SmallFileCheck(files, report);
+            smallFiles.checkStore();
+            smallFiles.checkDerived("users.acl");
+            ClusterStateFile.checkAll(files.device(), smallFiles);
+            return new StoreCheck(files, report).verify(StoreCheck.threads());
         }
 
         @Override
@@ -130,8 +136,8 @@ final class IntegrityCheckCommands {
         }
 
         @Override
-        CheckCounts check(StoreCheck check) throws IOException {
-            return check.scrub();
+        CheckCounts check(StoreFiles files, CheckReport report) throws IOException {
+            return new StoreCheck(files, report).scrub();
         }
 
         @Override

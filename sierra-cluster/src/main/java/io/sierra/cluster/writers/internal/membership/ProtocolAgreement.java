@@ -74,14 +74,14 @@ public final class ProtocolAgreement {
         this.device = device;
         try {
             if (device.exists(PATH)) {
-                saved = ClusterStateFile.parse(device, PATH, State.class);
-                state = Objects.requireNonNullElse(saved, state);
+                saved = ClusterStateFile.read(device, PATH, State.class);
+                state = saved;
             }
         } catch (IOException e) {
             LOG.warn(
                     "ignoring {}, which the other nodes resend: {}",
                     device.describe(PATH),
-                    e.toString());
+                    Objects.requireNonNullElse(e.getCause(), e).getMessage());
         }
     }
 

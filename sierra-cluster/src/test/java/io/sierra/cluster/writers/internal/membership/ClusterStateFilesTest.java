@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import io.sierra.storage.io.internal.ChecksummedFile;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.membership.Release;
 import io.sierra.cluster.membership.internal.LostDisks;
@@ -25,7 +26,7 @@ final class ClusterStateFilesTest {
     private final MemoryDevice disk = new MemoryDevice();
 
     private String contentsOf(String path) throws IOException {
-        return new String(AtomicFile.read(disk, path), UTF_8);
+        return new String(ChecksummedFile.read(disk, path), UTF_8).strip();
     }
 
     private void corrupt(String path) throws IOException {
