@@ -21,7 +21,10 @@ import io.sierra.storage.bucket.PartitionRemoval;
 import io.sierra.storage.bucket.Quorum;
 import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.bucket.internal.BucketSwap;
+import io.sierra.storage.bucket.internal.CreatedBuckets;
 import io.sierra.storage.bucket.internal.EventClock;
+import io.sierra.storage.bucket.internal.MissingBucketDevice;
+import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.healing.internal.StoreHealer;
 import io.sierra.storage.index.FrameLocation;
@@ -375,9 +378,12 @@ public final class EventStore implements AutoCloseable {
                         .within(options.indexBytes(), count, options.segmentSizeBytes());
         TombstoneBudget tombstones =
                 new TombstoneBudget(count, Share.TOMBSTONES.bytes(), readCacheBudget::displace);
+        MissingBucketDevice.deleteFiles(device);
+        StoreFiles found = StoreFiles.of(device, meta);
         List<FutureTask<Bucket>> recoveries = new ArrayList<>();
         for (int id = 0; id < count; id++) {
             int bucketId = id;
+            BucketFiles ofBucket = found.isMissing(id) ? files.ofMissingBucket(id) : files;
             RandomGenerator random =
                     RandomGeneratorFactory.of("L64X128MixRandom").create(seed + bucketId);
             recoveries.add(
@@ -385,7 +391,7 @@ public final class EventStore implements AutoCloseable {
                             BucketRecovery.recover(
                                     bucketId,
                                     partitioning,
-                                    files,
+                                    ofBucket,
                                     indexOptions,
                                     options.cacheBytes() / count,
                                     random,
@@ -396,6 +402,9 @@ public final class EventStore implements AutoCloseable {
         }
         background.runAll(recoveries);
         addRecovered(recoveries);
+        if (buckets.stream().allMatch(bucket -> bucket.recoveredSegments() > 0)) {
+            new CreatedBuckets(device).recordIfPossible();
+        }
     }
 
     /** Adds all recovered buckets, so that they get closed, and then throws the first failure. */
@@ -1030,8 +1039,8 @@ public final class EventStore implements AutoCloseable {
                                 + " already contains events, so its partition count, bucket count"
                                 + " and segment size cannot change");
             }
-            BucketSwap.deleteTree(
-                    device, "buckets"); // first, because missing buckets are recreated on open
+            new CreatedBuckets(device).forget(); // so that startup creates the buckets again
+            BucketSwap.deleteTree(device, "buckets");
             device.syncDirectory("");
             MetaFile.create(
                     device,
@@ -1067,6 +1076,7 @@ public final class EventStore implements AutoCloseable {
                 throw new IOException(
                         directory() + " has log entries or votes, so its files cannot be replaced");
             }
+            new CreatedBuckets(device).forget();
             replacement.apply();
         }
     }

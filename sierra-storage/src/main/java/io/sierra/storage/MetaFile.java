@@ -17,6 +17,7 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.backup.internal.BackupDirectoryLayout;
+import io.sierra.storage.bucket.internal.CreatedBuckets;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import java.io.IOException;
@@ -118,6 +119,12 @@ public record MetaFile(
         }
         if (!device.list("buckets").isEmpty()) {
             throw new IOException(missing(device) + ", or start with another directory");
+        }
+        if (new CreatedBuckets(device).isRecorded()) {
+            throw new IOException(
+                    "%s and all buckets are missing, but %s shows that the directory held a store: move the remaining files away, and then restore a backup or start with the empty directory"
+                            .formatted(
+                                    device.describe(PATH), device.describe(CreatedBuckets.PATH)));
         }
         return create(device, options.partitioning(), options.segmentSizeBytes());
     }

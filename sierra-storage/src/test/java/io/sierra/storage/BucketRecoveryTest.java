@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.storage.FrameScanner.Frame;
+import io.sierra.storage.bucket.internal.CreatedBuckets;
 import io.sierra.storage.check.Damage;
 import io.sierra.storage.check.LogEnd;
 import io.sierra.storage.check.StoreFiles;
@@ -576,11 +577,14 @@ final class BucketRecoveryTest {
     }
 
     @Test
-    void noSegment_isTreatedAsFirstStartup() throws IOException {
+    void noSegmentAndNoRecordOfBuckets_isTreatedAsFirstStartup() throws IOException {
         try (TestStore disk = new TestStore(1)) {
             disk.kill();
             disk.disk().delete(TestStore.dataFile(0));
             disk.disk().delete("buckets/00000/segments/0000000000");
+
+            disk.disk().delete(CreatedBuckets.PATH);
+
             disk.start();
             assertThat(disk.findings()).isEmpty();
             assertThat(disk.append(0, "a").firstPartitionSequence()).isZero();

@@ -25,6 +25,7 @@ import io.sierra.storage.backup.internal.restore.TombstoneSpool;
 import io.sierra.storage.backup.internal.restore.UnfinishedStoreDevice;
 import io.sierra.storage.backup.internal.targets.BackupId;
 import io.sierra.storage.backup.internal.targets.DamagedTargetException;
+import io.sierra.storage.bucket.internal.CreatedBuckets;
 import io.sierra.storage.bucket.internal.UnstartedOwnerMark;
 import io.sierra.storage.check.IncompletePartitionMarker;
 import io.sierra.storage.check.PendingRewind;
@@ -262,6 +263,7 @@ public final class RestoreAttempt {
         offlineReasons.forEach(
                 (id, reason) -> problems.add(new RestoreProblem.OfflinePartition(id, reason)));
         recordEarlyEnds();
+        new CreatedBuckets(device).record();
         IdFile.HISTORY.create(device);
         if (settings.isDrill()) {
             RestoreDrillGuard.mark(device, Instant.parse(manifest.finishedAt()));

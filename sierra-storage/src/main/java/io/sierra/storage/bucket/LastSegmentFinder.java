@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.bucket.internal.MissingBucketDevice;
 import io.sierra.storage.index.IndexFiles;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.segment.CorruptSegmentException;
@@ -46,6 +47,9 @@ final class LastSegmentFinder {
      * @throws IOException if the last segment cannot be determined
      */
     int find() throws IOException {
+        if (files.device() instanceof MissingBucketDevice) {
+            return 0;
+        }
         NavigableSet<Integer> numbers = numbers();
         int last = numbers.isEmpty() ? -1 : numbers.last();
         if (last < 0) {
@@ -163,6 +167,9 @@ final class LastSegmentFinder {
             files.device().createDirectories(segment.directory());
             files.device().create(path).close();
             state = "was missing";
+        }
+        if (files.device() instanceof MissingBucketDevice missing) {
+            return missing.describeLoss();
         }
         return "%s %s: the index of the previous segment shows that this segment existed, and its contents are unknown"
                 .formatted(file, state);

@@ -1,6 +1,7 @@
 package io.sierra.storage.check;
 
 import io.sierra.storage.Features;
+import io.sierra.storage.bucket.internal.MissingBucketDevice;
 import io.sierra.storage.check.Finding.Kind;
 import io.sierra.storage.check.Finding.Loss;
 import io.sierra.storage.index.FrameLocation;
@@ -180,8 +181,13 @@ final class BucketCheck implements LogWalk.Listener {
                     checkBeginning(segment);
                 }
             }
-            case MISSING ->
-                    walk.noteDamage(DamagedRange.atHead(segment.id(), file + stateOf(segment)));
+            case MISSING -> {
+                String problem =
+                        files.isMissing(bucketId)
+                                ? MissingBucketDevice.describeLoss(files.device(), bucketId)
+                                : file + stateOf(segment);
+                walk.noteDamage(DamagedRange.atHead(segment.id(), problem));
+            }
             case NOT_BEGUN -> {
                 if (!running) {
                     listener.noted(

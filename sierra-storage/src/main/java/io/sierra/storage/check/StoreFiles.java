@@ -1,10 +1,12 @@
 package io.sierra.storage.check;
 
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.bucket.DamageNotes;
 import io.sierra.storage.bucket.SegmentCompressor;
 import io.sierra.storage.bucket.internal.BucketSwap;
+import io.sierra.storage.bucket.internal.CreatedBuckets;
 import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.index.Bookmarks;
 import io.sierra.storage.index.IndexFiles;
@@ -133,7 +135,8 @@ public final class StoreFiles implements AutoCloseable {
      * running server may seal the last segment and add more at any time.
      *
      * <p>The last one may be {@link Kind#MISSING}: a segment gets an index only after its successor
-     * is created, so an index proves that the successor existed; see {@link IndexFiles#exist}.
+     * is created, so an index proves that the successor existed; see {@link IndexFiles#exist}. A
+     * missing bucket has one missing segment.
      */
     public List<SegmentFile> segments(int bucketId) throws IOException {
         return segments(bucketId, /* readsArchive= */ true);
@@ -151,6 +154,15 @@ public final class StoreFiles implements AutoCloseable {
                     "the compaction of bucket %d is incomplete: start the server, and then repeat the command"
                             .formatted(bucketId));
         }
+        if (isMissing(bucketId)) {
+            return List.of(
+                    new SegmentFile(
+                            segment(bucketId, 0),
+                            Kind.MISSING,
+                            SegmentFile.UNKNOWN_END,
+                            /* lengthBytes= */ 0,
+                            List.of()));
+        }
         int count = numbers.isEmpty() ? 0 : numbers.last() + 1;
         if (isIndexed(bucketId, count - 1)) {
             count++; // the successor's directory is lost, or was just created
@@ -165,6 +177,26 @@ public final class StoreFiles implements AutoCloseable {
                             : describeUnlessArchived(id, next));
         }
         return List.copyOf(segments);
+    }
+
+    /** Returns true if the store has created a bucket, but no segment of that bucket remains. */
+    @Internal
+    public boolean isMissing(int bucketId) throws IOException {
+        for (int number : segmentNumbers(bucketId).reversed()) {
+            if (hasRemains(segment(bucketId, number))) {
+                return false;
+            }
+        }
+        return !new BucketSwap(device, bucketId).isIncomplete()
+                && new CreatedBuckets(device).isProven(meta.storeId(), meta.bucketCount());
+    }
+
+    /** An empty or zeroed first segment looks like the result of an interrupted first startup. */
+    private boolean hasRemains(SegmentId id) throws IOException {
+        if (id.segmentNumber() > 0) {
+            return !device.list(id.directory()).isEmpty();
+        }
+        return isIndexed(id.bucketId(), 0) || hasBegun(id, lengthOrZero(id.dataFile()));
     }
 
     /** Returns the id of a segment of this store, which need not exist. */

@@ -45,6 +45,13 @@ import java.util.stream.Stream;
  * frame goes at the end of the bucket's log, because a hole may be too small for one per partition.
  */
 final class DataLossPlanner implements LogWalk.Listener {
+    /**
+     * The further sequences that a partition skips if the end of the log is lost, because any
+     * number of segments may have followed. At 30,000 events per second, a partition needs a year
+     * for them.
+     */
+    private static final long NUMBERS_IN_LOST_SEGMENTS = 1_000_000_000_000L;
+
     final List<UnrecoverableSegmentRange.Segment> segments = new ArrayList<>();
 
     /** Losses of unknown size, recorded by their upper bound at the end of the log. */
@@ -208,6 +215,10 @@ final class DataLossPlanner implements LogWalk.Listener {
                                                 / UnrecoverableSegmentRange.SHORTEST_EVENT_BYTES
                                         + lostNumbers(hole))
                         .sum();
+        if (since.stream().anyMatch(this::isLostEndOfLog)) {
+            entries += NUMBERS_IN_LOST_SEGMENTS;
+            events += NUMBERS_IN_LOST_SEGMENTS;
+        }
         if (entries > 0) {
             endLosses.add(
                     new UnrecoverableSegmentRange.Loss(
@@ -217,6 +228,10 @@ final class DataLossPlanner implements LogWalk.Listener {
                                     last.nextSequence() + events,
                                     last.digest())));
         }
+    }
+
+    private boolean isLostEndOfLog(UnrecoverableSegmentRange hole) {
+        return !hole.range.hasEnd() && hole.segment == segments.getLast();
     }
 
     /** Returns an upper bound of the original size of the frames lost in a corrupt range. */

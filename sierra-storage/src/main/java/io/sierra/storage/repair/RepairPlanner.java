@@ -33,6 +33,7 @@ import java.util.function.LongConsumer;
  * problem                                     action
  * corrupt or missing meta.json                restore it from a backup manifest
  * corrupt or missing frames, header, segment  copy the bytes from the newest backup with them
+ * missing bucket                              copy the newest backup, and mark the end unknown
  * partition offline in a checkpoint           restore its position, if its log is intact so far
  * partition offline in damage.json            remove the entry, if its log is intact
  * index that differs from the frames          rebuild it
@@ -121,14 +122,11 @@ public final class RepairPlanner {
 
     private void planBucket(int bucketId) throws IOException {
         NavigableSet<Integer> affected = new TreeSet<>();
-        List<SegmentFile> begun = new ArrayList<>(store.segments(bucketId));
-        begun.removeIf(segment -> segment.kind() == SegmentFile.Kind.NOT_BEGUN);
-        Optional<SegmentId> lostNewest = lostNewest(bucketId, begun);
-        if (lostNewest.isPresent()) {
-            begun.removeIf(segment -> segment.id().equals(lostNewest.get()));
-            addPatches(lostNewest.get(), repairNewest(lostNewest.get(), begun), affected);
-        }
-        for (SegmentFile segment : begun.reversed()) { // each records where the previous one ends
+        List<SegmentFile> remaining =
+                store.isMissing(bucketId)
+                        ? patchMissingBucket(bucketId, affected)
+                        : patchLostNewest(bucketId, affected);
+        for (SegmentFile segment : remaining.reversed()) { // each records its predecessor's end
             addPatches(segment.id(), patcher.patch(withEnd(view, segment)), affected);
         }
         if (acceptedAt.isPresent()) {
@@ -152,7 +150,7 @@ public final class RepairPlanner {
                 }
             }
         }
-        NavigableSet<Integer> offline = new TreeSet<>(store.damageNotes(bucketId).keySet());
+        NavigableSet<Integer> offline = new TreeSet<>(view.damageNotes(bucketId).keySet());
         offline.retainAll(checkpoints.intactPartitions());
         if (!offline.isEmpty()) {
             backInService.put(bucketId, offline);
@@ -161,6 +159,29 @@ public final class RepairPlanner {
         if (!affected.isEmpty()) {
             unfinished.put(bucketId, affected);
         }
+    }
+
+    /** Patches the last segment of a missing bucket, and returns the earlier segments. */
+    private List<SegmentFile> patchMissingBucket(int bucketId, Set<Integer> affected)
+            throws IOException {
+        patched.hide(SegmentId.bucketDirectory(bucketId)); // see RepairRun#saveRemains
+        patcher.patchMissingBucket(bucketId)
+                .ifPresent(last -> addPatches(last.id(), last.patches(), affected));
+        List<SegmentFile> restored = view.segments(bucketId);
+        return restored.subList(0, restored.size() - 1);
+    }
+
+    /** Patches the newest segment if it is entirely lost, and returns the other segments. */
+    private List<SegmentFile> patchLostNewest(int bucketId, Set<Integer> affected)
+            throws IOException {
+        List<SegmentFile> begun = new ArrayList<>(store.segments(bucketId));
+        begun.removeIf(segment -> segment.kind() == SegmentFile.Kind.NOT_BEGUN);
+        Optional<SegmentId> lostNewest = lostNewest(bucketId, begun);
+        if (lostNewest.isPresent()) {
+            begun.removeIf(segment -> segment.id().equals(lostNewest.get()));
+            addPatches(lostNewest.get(), repairNewest(lostNewest.get(), begun), affected);
+        }
+        return begun;
     }
 
     private void reportUnknownCommit(int partitionId) {

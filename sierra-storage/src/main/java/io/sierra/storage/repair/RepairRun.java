@@ -27,6 +27,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -131,6 +132,9 @@ public final class RepairRun {
         }
         RepairRun run =
                 new RepairRun(store, plan, SAVE_DIRECTORY_NAME.format(time), listener::read);
+        for (SegmentRepair last : run.lastSegmentsOfMissingBuckets()) {
+            run.saveRemains(last.id().bucketId());
+        }
         try (RepairSpace space = new RepairSpace(store, plan, settings, listener)) {
             run.carryOut(space);
         }
@@ -166,6 +170,9 @@ public final class RepairRun {
         for (int bucketId : plan.unfinished().keySet()) {
             markOffline(bucketId);
         }
+        for (SegmentRepair last : lastSegmentsOfMissingBuckets()) {
+            replace(last, space); // first, or an interrupted repair would leave a shorter log
+        }
         Map<Integer, NavigableSet<Integer>> indexes = segmentsOfBadIndexes();
         deleteIndexes(indexes, /* ofAcceptedLosses= */ false);
         for (SegmentRepair segment : plan.beforehand()) {
@@ -182,6 +189,30 @@ public final class RepairRun {
         }
         rebuildIndexes(indexes, space);
         space.finish();
+    }
+
+    private List<SegmentRepair> lastSegmentsOfMissingBuckets() throws IOException {
+        Map<Integer, SegmentRepair> lastSegments = new TreeMap<>();
+        plan.segments().forEach(segment -> lastSegments.put(segment.id().bucketId(), segment));
+        List<SegmentRepair> ofMissingBuckets = new ArrayList<>();
+        for (SegmentRepair last : lastSegments.values()) {
+            if (store.isMissing(last.id().bucketId())) {
+                ofMissingBuckets.add(last);
+            }
+        }
+        return ofMissingBuckets;
+    }
+
+    /** Moves the remaining files of a missing bucket away, because they describe the lost log. */
+    private void saveRemains(int bucketId) throws IOException {
+        String directory = SegmentId.bucketDirectory(bucketId);
+        device.createDirectories(directory);
+        device.createDirectories(saveDir + "/" + directory);
+        for (String name : device.list(directory)) {
+            device.rename(directory + "/" + name, saveDir + "/" + directory + "/" + name);
+        }
+        device.syncDirectory(saveDir + "/" + directory);
+        device.syncDirectory(directory);
     }
 
     private List<SegmentRepair> oldestFirst() {

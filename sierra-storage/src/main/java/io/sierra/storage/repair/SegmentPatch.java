@@ -1,8 +1,16 @@
 package io.sierra.storage.repair;
 
+import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.check.Finding.Loss;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.segment.FrameEncoder;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameStamp;
+import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.List;
 
 /**
@@ -58,6 +66,33 @@ record SegmentPatch(
     static SegmentPatch zeros(long start, long end, Source source) {
         return new SegmentPatch(
                 start, end, (target, _) -> target.put(new byte[target.remaining()]), source);
+    }
+
+    /** Creates the patches that end a file's log at {@code end}, and mark the rest as unknown. */
+    static List<SegmentPatch> unknownEnd(SegmentId segment, long end, long lengthBytes) {
+        ByteBuffer mark =
+                ByteBuffer.allocate(FrameReader.HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        new FrameEncoder().encodeUnknownEnd(mark, new FrameStamp(segment, end, end, 0));
+        return List.of(
+                zeros(end, Math.max(end, lengthBytes), Source.Generated.UNKNOWN_END),
+                of(mark, end, Source.Generated.UNKNOWN_END));
+    }
+
+    static String describeUnknownEnd(BackupTarget target, SegmentCopy copy) {
+        return "%s ends at offset %d: any later data is not in the given backups"
+                .formatted(target.describe(copy), copy.lengthBytes());
+    }
+
+    /** Returns the bytes of a backup's copy of a segment. */
+    static Bytes bytesOf(BackupTarget target, SegmentCopy copy) {
+        return (bytes, offset) -> {
+            try (DeviceFile file = target.open(copy)) {
+                file.read(bytes, offset);
+            }
+            if (bytes.hasRemaining()) {
+                throw new IOException(copy.file() + " was truncated during the repair");
+            }
+        };
     }
 
     /** Returns true if the patch records an accepted loss, whether new or from its backup. */

@@ -12,18 +12,14 @@ import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.internal.CloneId;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.repair.RepairPlan.SegmentRepair;
 import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.DamagedRange;
-import io.sierra.storage.segment.FrameEncoder;
-import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameSearch;
-import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -193,8 +189,7 @@ final class SegmentPatcher {
                 new SegmentPatch(
                         own == null ? 0 : SegmentHeader.LENGTH_BYTES,
                         Math.max(end, SegmentHeader.LENGTH_BYTES),
-                        merger.bytesOf(
-                                (bytes, offset) -> read(copy, bytes, offset), store.device()),
+                        merger.bytesOf(SegmentPatch.bytesOf(target, copy), store.device()),
                         new SegmentPatch.Source.Copy(target.describe(copy)),
                         contents.events(),
                         List.of()));
@@ -263,6 +258,14 @@ final class SegmentPatcher {
         return false;
     }
 
+    /** Returns the last segment that the backups have of a missing bucket. */
+    Optional<SegmentRepair> patchMissingBucket(int bucketId) throws IOException {
+        return backups.isEmpty()
+                ? Optional.empty()
+                : new MissingBucketPatcher(view, backups.get(), newestFirst, problems)
+                        .restoreLastSegment(bucketId);
+    }
+
     /** Returns patches for an entirely lost newest segment, which starts at {@code before}. */
     List<SegmentPatch> patchNewest(SegmentFile segment, LogEnd before) throws IOException {
         return patch(segment, List.of(new ByteRange(0, ByteRange.UNKNOWN_END)), before);
@@ -299,21 +302,11 @@ final class SegmentPatcher {
                 patches.add(fillers.patch(/* zerosEnd= */ 0, SegmentPatch.Source.Generated.MARK));
             }
             if (!found.isEndKnown()) {
-                long end = found.patch().end();
                 problems.accept(
-                        "%s ends at offset %d: any later data is not in the given backups"
-                                .formatted(backups.orElseThrow().describe(found.copy()), end));
-                ByteBuffer mark =
-                        ByteBuffer.allocate(FrameReader.HEADER_BYTES)
-                                .order(ByteOrder.LITTLE_ENDIAN);
-                new FrameEncoder()
-                        .encodeUnknownEnd(mark, new FrameStamp(segment.id(), end, end, 0));
-                patches.add(
-                        SegmentPatch.zeros(
-                                end,
-                                Math.max(end, segment.lengthBytes()),
-                                SegmentPatch.Source.Generated.UNKNOWN_END));
-                patches.add(SegmentPatch.of(mark, end, SegmentPatch.Source.Generated.UNKNOWN_END));
+                        SegmentPatch.describeUnknownEnd(backups.orElseThrow(), found.copy()));
+                patches.addAll(
+                        SegmentPatch.unknownEnd(
+                                segment.id(), found.patch().end(), segment.lengthBytes()));
             }
         }
         return patches;
@@ -456,7 +449,7 @@ final class SegmentPatcher {
                             new SegmentPatch(
                                     range.start(),
                                     end,
-                                    (bytes, offset) -> read(copy, bytes, offset),
+                                    SegmentPatch.bytesOf(target, copy),
                                     new SegmentPatch.Source.Copy(target.describe(copy)),
                                     part.events,
                                     part.lost);
@@ -547,15 +540,6 @@ final class SegmentPatcher {
             return view.checkpoint(segment.id().next()).orElse(List.of());
         } catch (NoSuchFileException _) {
             return List.of();
-        }
-    }
-
-    private void read(SegmentCopy copy, ByteBuffer bytes, long offset) throws IOException {
-        try (DeviceFile file = backups.orElseThrow().open(copy)) {
-            file.read(bytes, offset);
-        }
-        if (bytes.hasRemaining()) {
-            throw new IOException(copy.file() + " was truncated during the repair");
         }
     }
 }

@@ -1,0 +1,55 @@
+package io.sierra.storage.bucket.internal;
+
+import io.sierra.storage.internal.RedirectedDevice;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+
+/**
+ * The view in which a missing bucket opens, with all its partitions offline. The bucket's files are
+ * in a temporary directory, so that the real path stays free for the lost directory or its volume.
+ */
+public final class MissingBucketDevice extends RedirectedDevice {
+    private static final String DIRECTORY = "buckets-missing.tmp";
+
+    private final Device device;
+    private final int bucketId;
+
+    public MissingBucketDevice(Device device, int bucketId) {
+        super(device, path -> isIn(bucketId, path) ? DIRECTORY + "/" + path : path);
+        this.device = device;
+        this.bucketId = bucketId;
+    }
+
+    private static boolean isIn(int bucketId, String path) {
+        return (path + "/").startsWith(SegmentId.bucketDirectory(bucketId) + "/");
+    }
+
+    /** Deletes the temporary files of an earlier startup. */
+    public static void deleteFiles(Device device) throws IOException {
+        if (device.exists(DIRECTORY)) {
+            BucketSwap.deleteTree(device, DIRECTORY);
+            device.syncDirectory("");
+        }
+    }
+
+    /** Describes the loss of a bucket, for the log, the clients and {@code verify}. */
+    public static String describeLoss(Device device, int bucketId) {
+        return "the bucket %s is missing or empty, although the store has created it"
+                .formatted(device.describe(SegmentId.bucketDirectory(bucketId)));
+    }
+
+    public String describeLoss() {
+        return describeLoss(device, bucketId);
+    }
+
+    @Override
+    public long totalBytes() throws IOException {
+        return device.totalBytes();
+    }
+
+    @Override
+    public String describe(String path) {
+        return device.describe(path);
+    }
+}

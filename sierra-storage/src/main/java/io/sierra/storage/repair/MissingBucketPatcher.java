@@ -1,0 +1,77 @@
+package io.sierra.storage.repair;
+
+import io.sierra.storage.backup.BackupManifest;
+import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.backup.BackupTarget;
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.repair.RepairPlan.SegmentRepair;
+import io.sierra.storage.segment.FrameSearch;
+import io.sierra.storage.segment.FrameWalk;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Restores the last segment of a missing bucket from the newest backup that has an intact one, and
+ * marks the rest of the log as unknown. The earlier segments are then ordinary missing segments,
+ * which {@link SegmentPatcher} checks against their successors.
+ *
+ * @param newestFirst the backups of this store
+ */
+record MissingBucketPatcher(
+        StoreFiles view,
+        BackupTarget target,
+        List<BackupManifest> newestFirst,
+        Consumer<String> problems) {
+
+    Optional<SegmentRepair> restoreLastSegment(int bucketId) throws UnreachableException {
+        for (BackupManifest backup : newestFirst) {
+            for (SegmentCopy copy : backup.segmentsOf(bucketId).reversed()) {
+                try {
+                    if (copy.damages().isEmpty()) {
+                        return Optional.of(restore(copy));
+                    }
+                } catch (UnreachableException e) {
+                    throw e; // an outage must not look like a loss
+                } catch (IOException e) {
+                    problems.accept(String.valueOf(e.getMessage()));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private SegmentRepair restore(SegmentCopy copy) throws IOException {
+        SegmentId id = view.segment(copy.bucketId(), copy.segmentNumber());
+        long end = copy.lengthBytes();
+        AcceptedLossIndex noLosses = new AcceptedLossIndex(view, id.bucketId());
+        DeviceFile file = target.open(copy);
+        BackupCopyScan contents =
+                new BackupCopyScan(
+                        FrameWalk.upTo(new FrameSearch(id, file), end),
+                        file,
+                        view.partitionIds(id.bucketId()),
+                        List.of(new ByteRange(0, ByteRange.UNKNOWN_END)),
+                        noLosses);
+        if (!contents.isWhole()) {
+            throw new IOException(target.describe(copy) + " is not used: it is also corrupt");
+        }
+        List<SegmentPatch> patches = new ArrayList<>();
+        patches.add(
+                new SegmentPatch(
+                        0,
+                        end,
+                        SegmentPatch.bytesOf(target, copy),
+                        new SegmentPatch.Source.Copy(target.describe(copy)),
+                        contents.events(),
+                        contents.parts().getFirst().lost));
+        patches.addAll(SegmentPatch.unknownEnd(id, end, /* lengthBytes= */ 0));
+        problems.accept(SegmentPatch.describeUnknownEnd(target, copy));
+        return new SegmentRepair(id, patches);
+    }
+}
