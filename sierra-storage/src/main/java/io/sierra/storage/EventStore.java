@@ -378,7 +378,9 @@ public final class EventStore implements AutoCloseable {
                         .within(options.indexBytes(), count, options.segmentSizeBytes());
         TombstoneBudget tombstones =
                 new TombstoneBudget(count, Share.TOMBSTONES.bytes(), readCacheBudget::displace);
-        MissingBucketDevice.deleteFiles(device);
+        if (device.exists(MissingBucketDevice.DIRECTORY)) {
+            BucketSwap.deleteTree(device, MissingBucketDevice.DIRECTORY);
+        }
         StoreFiles found = StoreFiles.of(device, meta);
         List<FutureTask<Bucket>> recoveries = new ArrayList<>();
         for (int id = 0; id < count; id++) {

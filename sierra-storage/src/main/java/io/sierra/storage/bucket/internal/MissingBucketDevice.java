@@ -10,7 +10,8 @@ import java.io.IOException;
  * in a temporary directory, so that the real path stays free for the lost directory or its volume.
  */
 public final class MissingBucketDevice extends RedirectedDevice {
-    private static final String DIRECTORY = "buckets-missing.tmp";
+    /** The temporary directory, which each startup deletes. */
+    public static final String DIRECTORY = "buckets-missing.tmp";
 
     private final Device device;
     private final int bucketId;
@@ -23,14 +24,6 @@ public final class MissingBucketDevice extends RedirectedDevice {
 
     private static boolean isIn(int bucketId, String path) {
         return (path + "/").startsWith(SegmentId.bucketDirectory(bucketId) + "/");
-    }
-
-    /** Deletes the temporary files of an earlier startup. */
-    public static void deleteFiles(Device device) throws IOException {
-        if (device.exists(DIRECTORY)) {
-            BucketSwap.deleteTree(device, DIRECTORY);
-            device.syncDirectory("");
-        }
     }
 
     /** Describes the loss of a bucket, for the log, the clients and {@code verify}. */
