@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -122,6 +123,22 @@ final class IdempotencyTest {
             }
             batch.confirm();
             assertThat(batch.watermark(0)).isEqualTo(2);
+        }
+    }
+
+    /** A long payload is compared in parts. */
+    @Test
+    void longPayload_isComparedCompletely() throws IOException {
+        String payload = "x".repeat(20_001);
+        try (Batch batch = new Batch()) {
+            AppendResult first = batch.append(key(0), event("a", id(1), payload));
+            batch.confirm();
+
+            assertThat(batch.append(key(0), event("a", id(1), payload))).isEqualTo(first);
+            for (int at : new int[] {0, 8_191, 8_192, 16_384, 20_000}) {
+                String changed = payload.substring(0, at) + "y" + payload.substring(at + 1);
+                assertConflict(batch.append(key(0), event("a", id(1), changed)), id(1), "a", 0);
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 package io.sierra.cluster.replica;
 
 import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.internal.TimeSlice;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -53,6 +54,10 @@ final class AgentClock {
     /** Updates {@link #time} after a slow step, such as a sync. */
     void refresh() {
         time = read();
+    }
+
+    TimeSlice newTimeSlice() {
+        return new TimeSlice(nanoTime);
     }
 
     boolean isTickDue() {

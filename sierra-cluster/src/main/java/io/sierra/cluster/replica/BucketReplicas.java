@@ -12,6 +12,7 @@ import io.sierra.storage.bucket.HistoryReader;
 import io.sierra.storage.bucket.PartitionRemoval;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.internal.HeapPlan.Share;
+import io.sierra.storage.internal.TimeSlice;
 import io.sierra.storage.segment.EncodedEntry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -45,6 +46,7 @@ final class BucketReplicas {
     private final Partitioning partitioning;
     private final ReplicaFactory factory;
     private final AgentClock clock;
+    private final TimeSlice slice;
     private final AnsweredSinks sinks;
     private final Runnable beforeSync;
     private final PartitionTable table;
@@ -55,6 +57,8 @@ final class BucketReplicas {
 
     /** Replicas that received input in this iteration. */
     private final List<LocalReplica> dirty = new ArrayList<>();
+
+    private final HeldAppendQueue heldAppends = new HeldAppendQueue();
 
     /** Each replica's next timer deadline, cached so that a tick need not visit them all. */
     private long[] dueAt = {};
@@ -87,6 +91,7 @@ final class BucketReplicas {
         this.partitioning = partitioning;
         this.factory = factory;
         this.clock = clock;
+        this.slice = clock.newTimeSlice();
         this.sinks = sinks;
         this.beforeSync = beforeSync;
         this.table = factory.context().table();
@@ -160,6 +165,7 @@ final class BucketReplicas {
         }
         for (LocalReplica replica : replicas) {
             replica.onStoppedLeading();
+            heldAppends.remove(replica);
             table.setLeader(replica.partitionId(), null);
         }
         dirty.clear();
@@ -254,6 +260,7 @@ final class BucketReplicas {
     private void restart(LocalReplica stopped) {
         int id = stopped.partitionId();
         stopped.stop(clock.time());
+        heldAppends.remove(stopped);
         LocalReplica replica = factory.open(id, bucket.store(), clock.time());
         dirty.remove(replicas.set(positionOf(id), replica));
         table.setLeader(id, null);
@@ -320,7 +327,8 @@ final class BucketReplicas {
                         id -> {
                             LocalReplica replica = replicas.get(positionOf(id));
                             return replica.mayStage() ? replica.asLeader(clock.wallMillis()) : null;
-                        });
+                        },
+                        slice);
         for (int i = 0; mayHaveFired && i < before.length; i++) {
             LocalReplica replica = replicas.get(i);
             if (store.lastLogIndex(replica.partitionId()) > before[i]) {
@@ -405,8 +413,8 @@ final class BucketReplicas {
                 }
             }
         }
-        int work = dirty.isEmpty() ? 0 : processBatch();
-        return work + (history().needsPoll() ? 1 : 0);
+        int work = dirty.isEmpty() && heldAppends.isEmpty() ? 0 : processBatch();
+        return work + (history().needsPoll() || !heldAppends.isEmpty() ? 1 : 0);
     }
 
     /** Replicates, writes, syncs and publishes the changes; returns 1 if work remains. */
@@ -415,6 +423,9 @@ final class BucketReplicas {
         if (hasFailed()) {
             // Step down immediately, because local readers can no longer see new events.
             replicas.forEach(replica -> replica.checkDisk(clock.time()));
+        }
+        if (!heldAppends.isEmpty()) {
+            heldAppends.forEach(this::markDirty);
         }
         publish(store); // entries committed by ACKs need no disk write
         dirty.forEach(replica -> replica.flush(clock.time()));
@@ -478,7 +489,11 @@ final class BucketReplicas {
         if (hasCommitted) {
             store.endBatch();
         }
-        dirty.forEach(replica -> replica.answer(clock.wallMillis()));
+        for (LocalReplica replica : dirty) {
+            replica.answer();
+            heldAppends.offer(replica);
+        }
+        heldAppends.stage(slice, clock.wallMillis());
         if (hasCommitted) {
             onBatch.accept(bucket.bucketId());
         }

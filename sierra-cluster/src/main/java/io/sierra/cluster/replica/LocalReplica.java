@@ -506,8 +506,8 @@ final class LocalReplica implements ReplicaActions {
         protocol.flush(time);
     }
 
-    /** Sends the replies that have become final, and processes appends that were held back. */
-    void answer(long nowMillis) {
+    /** Sends the replies that have become final. */
+    void answer() {
         while (!pendingReplies.isEmpty() && isFinal(pendingReplies.getFirst())) {
             PendingReply first = pendingReplies.removeFirst();
             pendingBytes -= first.lengthBytes;
@@ -518,12 +518,18 @@ final class LocalReplica implements ReplicaActions {
             ReadIndexRequest first = readIndexRequests.removeFirst();
             first.receiver.accept(first.end);
         }
-        while (!held.isEmpty() && pendingBytes < maxPendingBytes && mayStage()) {
+    }
+
+    boolean canStageHeld() {
+        return !held.isEmpty() && pendingBytes < maxPendingBytes && mayStage();
+    }
+
+    /** Processes the oldest held append, if possible. Returns true if another can follow now. */
+    boolean stageNextHeld(long nowMillis) {
+        if (canStageHeld()) {
             validateAndStage(held.removeFirst(), nowMillis);
-            if (waitsForArchive) {
-                break; // retried at the next tick
-            }
         }
+        return canStageHeld() && !waitsForArchive; // cold storage is retried at the next tick
     }
 
     private boolean isFinal(PendingReply first) {

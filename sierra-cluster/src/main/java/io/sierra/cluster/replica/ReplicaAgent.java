@@ -18,6 +18,7 @@ import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.internal.BackPressureCounts.Cause;
+import io.sierra.storage.internal.TimeSlice;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +34,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The event loop of a bucket thread in a cluster, which runs its {@link BucketReplicas}. Input from
- * clients and other nodes is processed, written and synced in batches (group commit).
+ * clients and other nodes is processed, written and synced in batches (group commit). Each kind of
+ * input gets one {@link TimeSlice} per iteration, so that slow requests cannot hold up heartbeats.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 public final class ReplicaAgent implements Runnable {
@@ -75,6 +77,8 @@ public final class ReplicaAgent implements Runnable {
     private final MessageBatcher outgoing;
     private final AdaptiveTimeouts timeouts;
     private final AgentClock clock;
+    private final TimeSlice slice;
+    private final Consumer<AppendRequest> onRequest = this::onRequest;
     private final ReplicaFactory factory;
 
     /** Start time of the last loop iteration, used to detect a hung disk. */
@@ -104,6 +108,7 @@ public final class ReplicaAgent implements Runnable {
         this.outgoing = new MessageBatcher(context.links());
         this.lastRoundNanos = nanoTime.getAsLong();
         this.clock = new AgentClock(nanoTime, context.clock());
+        this.slice = clock.newTimeSlice();
         this.timeouts = new AdaptiveTimeouts(context.times(), clock.read());
         this.factory = new ReplicaFactory(context, outgoing, sinks::answer, timeouts);
         this.buckets = buckets.stream().map(this::replicasOf).toList();
@@ -443,6 +448,7 @@ public final class ReplicaAgent implements Runnable {
         clock.beginIteration(nowNanos);
         batchBytes = 0;
         hasLiveInput = false;
+        slice.renew();
         int work = runTasks();
         work += stageHistory();
         for (BucketReplicas owned : buckets) {
@@ -469,7 +475,7 @@ public final class ReplicaAgent implements Runnable {
 
     private int runTasks() {
         int tasks = 0;
-        while (tasks < TASK_LIMIT && batchBytes < BATCH_MESSAGE_BYTES && mailbox.runTasks(1) > 0) {
+        while (tasks < TASK_LIMIT && batchBytes < BATCH_MESSAGE_BYTES && mailbox.runTask(slice)) {
             tasks++;
         }
         return tasks;
@@ -479,7 +485,8 @@ public final class ReplicaAgent implements Runnable {
     private int stageHistory() {
         int messages = 0;
         long bytes = 0;
-        while (!history.isEmpty() && bytes < historyLimit()) {
+        slice.renew();
+        while (!history.isEmpty() && bytes < historyLimit() && slice.allowsNext()) {
             HistoryQueue.Received next = history.remove();
             bytes += next.lengthBytes();
             onHistory(next);
@@ -509,15 +516,16 @@ public final class ReplicaAgent implements Runnable {
     /** Stages appends in groups, whose index lookups wait for the disk concurrently. */
     private int drainMailbox() {
         int drained = 0;
+        slice.renew();
         while (drained < APPEND_LIMIT
-                && mailbox.drain(group::add, BucketStore.PREFETCH_GROUP) > 0) {
+                && !slice.isUsedUp()
+                && mailbox.peek(group, BucketStore.PREFETCH_GROUP)) {
             if (group.size() > 1) {
                 prefetch();
             }
-            group.forEach(this::onRequest);
-            drained += group.size();
-            group.clear();
+            drained += mailbox.drain(onRequest, group.size(), slice);
         }
+        group.clear();
         return drained;
     }
 

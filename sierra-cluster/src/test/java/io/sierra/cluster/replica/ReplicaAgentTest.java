@@ -18,6 +18,7 @@ import io.sierra.storage.TestOptions;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.internal.TimeSlice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
@@ -51,6 +52,9 @@ final class ReplicaAgentTest {
     private ReplicaAgent agent;
     private long now;
 
+    /** Makes every request slow, because the agent reads the clock between requests. */
+    private long nanosPerClockRead;
+
     private int lastId;
 
     /** Number of leadership transfer requests sent to the other node. */
@@ -58,6 +62,10 @@ final class ReplicaAgentTest {
 
     @BeforeEach
     void start() throws IOException {
+        start(/* pendingBytes= */ 1 << 20);
+    }
+
+    private void start(int pendingBytes) throws IOException {
         store = EventStore.openReplica(disk, OPTIONS);
         Replicas replicas =
                 new Replicas(
@@ -72,10 +80,10 @@ final class ReplicaAgentTest {
                                 _ -> {},
                                 InstantSource.system(),
                                 new Random(1),
-                                new ReplicaLimits(1 << 20, 1 << 20, 1 << 20),
+                                new ReplicaLimits(1 << 20, pendingBytes, 1 << 20),
                                 CopyLimits.NONE,
                                 Times.DEFAULT),
-                        () -> now);
+                        () -> now += nanosPerClockRead);
         agent = replicas.agents().getFirst();
         assertThat(doWork()).isZero();
     }
@@ -331,6 +339,81 @@ final class ReplicaAgentTest {
                 .allMatch(result ->
                         result instanceof AppendResult.Refused(Failure.WrongExpectedVersion _));
         assertThat(store.bucket(0).watermark(0).end()).isEqualTo(2);
+    }
+
+    @Test
+    void slowRetries_doNotSuppressHeartbeatsOrReplies() {
+        agent.bootstrap(/* votersNeeded= */ 0);
+        agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
+        passSecondsWithAnswers(1);
+        List<AppendResult> results = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            offer(1, new ExpectedVersion.Empty(), results);
+        }
+
+        drainSlowly(results, 100);
+
+        assertThat(results)
+                .hasOnlyElementsOfType(AppendResult.Appended.class)
+                .containsOnly(results.getFirst());
+    }
+
+    /** Appends wait in the replica while too many bytes are uncommitted. */
+    @Test
+    void slowRetriesThatWereHeldBack_doNotSuppressHeartbeatsOrReplies() throws IOException {
+        store.close();
+        start(/* pendingBytes= */ 1);
+        agent.bootstrap(/* votersNeeded= */ 0);
+        agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
+        passSecondsWithAnswers(1);
+        List<AppendResult> results = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            offer(1, new ExpectedVersion.Empty(), results);
+        }
+        doWork();
+        assertThat(agent.queued()).isZero();
+
+        drainSlowly(results, 100);
+
+        assertThat(results)
+                .hasOnlyElementsOfType(AppendResult.Appended.class)
+                .containsOnly(results.getFirst());
+    }
+
+    /**
+     * Checks that each iteration answers only a few appends, and that the follower stays in touch.
+     */
+    private void drainSlowly(List<AppendResult> results, int count) {
+        nanosPerClockRead = TimeSlice.LENGTH_NANOS / 2;
+        long lastSentAt = now;
+        for (int round = 0; results.size() < count; round++) {
+            assertThat(round).isLessThan(count);
+            lastSentAt = sent.isEmpty() ? lastSentAt : now;
+            answerAppends();
+            int before = results.size();
+            doWork();
+            assertThat(results.size() - before).isLessThanOrEqualTo(5);
+            assertThat(now - lastSentAt).isLessThan(TimeUnit.SECONDS.toNanos(1));
+        }
+    }
+
+    @Test
+    void slowMessages_doNotStarveAppends() {
+        agent.bootstrap(/* votersNeeded= */ 0);
+        agent.setTargets(Map.of(0, List.of(SELF)));
+        passSecondsWithAnswers(1);
+        List<Long> ends = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            agent.findEnd(0, ends::add);
+        }
+        List<AppendResult> results = new ArrayList<>();
+        offer(1, new ExpectedVersion.Empty(), results);
+        nanosPerClockRead = TimeSlice.LENGTH_NANOS / 2;
+
+        doWork();
+
+        assertThat(ends).hasSize(2);
+        assertThat(results).singleElement().isInstanceOf(AppendResult.Appended.class);
     }
 
     private void offer(int id, ExpectedVersion expected, List<AppendResult> results) {

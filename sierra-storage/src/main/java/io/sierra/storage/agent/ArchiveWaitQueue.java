@@ -2,10 +2,11 @@ package io.sierra.storage.agent;
 
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.internal.TimeSlice;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Queue;
+import java.util.SequencedMap;
 import java.util.function.Predicate;
 
 /**
@@ -17,7 +18,7 @@ final class ArchiveWaitQueue {
     private record Key(int partitionId, Object origin) {}
 
     private final Partitioning partitioning;
-    private final Map<Key, Queue<AppendRequest>> queues = new LinkedHashMap<>();
+    private final SequencedMap<Key, Queue<AppendRequest>> queues = new LinkedHashMap<>();
 
     ArchiveWaitQueue(Partitioning partitioning) {
         this.partitioning = partitioning;
@@ -36,15 +37,26 @@ final class ArchiveWaitQueue {
         queues.computeIfAbsent(keyOf(request), _ -> new ArrayDeque<>()).add(request);
     }
 
-    /** Retries each queue's appends in order, stopping when {@code attempt} returns false. */
-    void retry(Predicate<AppendRequest> attempt) {
-        queues.values()
-                .removeIf(queue -> {
-                    while (!queue.isEmpty() && attempt.test(queue.element())) {
-                        queue.remove();
-                    }
-                    return queue.isEmpty();
-                });
+    /**
+     * Retries each queue's appends in order, stopping when {@code attempt} returns false. If the
+     * slice is used up, the next call starts with the next queue.
+     */
+    void retry(Predicate<AppendRequest> attempt, TimeSlice slice) {
+        for (int left = queues.size(); left > 0 && slice.allowsNext(); left--) {
+            Key key = queues.firstEntry().getKey();
+            Queue<AppendRequest> queue = queues.firstEntry().getValue();
+            while (attempt.test(queue.element())) {
+                queue.remove();
+                if (queue.isEmpty() || !slice.allowsNext()) {
+                    break;
+                }
+            }
+            if (queue.isEmpty()) {
+                queues.remove(key);
+            } else {
+                queues.putLast(key, queue);
+            }
+        }
     }
 
     private Key keyOf(AppendRequest request) {

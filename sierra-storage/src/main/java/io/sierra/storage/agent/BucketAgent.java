@@ -9,6 +9,7 @@ import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.internal.BackPressureCounts.Cause;
+import io.sierra.storage.internal.TimeSlice;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -64,6 +65,9 @@ public final class BucketAgent implements Runnable {
     private final Consumer<AppendRequest> take = this::take;
     private final BucketTask maintain = this::maintain;
     private final List<AppendRequest> group = new ArrayList<>(BucketStore.PREFETCH_GROUP);
+
+    private final TimeSlice unlimited = TimeSlice.unlimited();
+    private final TimeSlice realTime = new TimeSlice(System::nanoTime);
 
     private final AnsweredSinks sinks = new AnsweredSinks();
     private final ArchiveWaitQueue archiveWaits;
@@ -162,7 +166,7 @@ public final class BucketAgent implements Runnable {
         while (true) {
             boolean last = mailbox.isClosed();
             try {
-                int work = doWork(System.nanoTime());
+                int work = doWork(System.nanoTime(), realTime);
                 if (work == 0) {
                     if (last && archiveWaits.isEmpty()) {
                         return;
@@ -186,13 +190,21 @@ public final class BucketAgent implements Runnable {
         }
     }
 
-    /** Processes one batch and any due tasks. Returns the number of appends and tasks processed. */
+    /**
+     * Processes one batch and any due tasks, as if time stood still meanwhile. Returns the number
+     * of appends and tasks processed.
+     */
     public int doWork(long nowNanos) {
+        return doWork(nowNanos, unlimited);
+    }
+
+    /** Like {@link #doWork(long)}, but gives each kind of input only one time slice. */
+    int doWork(long nowNanos, TimeSlice slice) {
         nowMillis = clock.millis();
-        int tasks = mailbox.runTasks(TASK_LIMIT);
-        int appends = fireDeadlines(nowNanos);
-        appends += archiveWaits.isEmpty() ? 0 : retryArchiveWaits();
-        appends += drainMailbox();
+        int tasks = runTasks(slice);
+        int appends = fireDeadlines(nowNanos, slice);
+        appends += archiveWaits.isEmpty() ? 0 : retryArchiveWaits(slice);
+        appends += drainMailbox(slice);
         for (int i = 0; i < batches.size(); i++) { // an iterator would allocate
             BucketWriteBatch batch = batches.get(i);
             if (!batch.isEmpty() || batch.hasFired) {
@@ -206,15 +218,24 @@ public final class BucketAgent implements Runnable {
         return tasks + appends;
     }
 
+    private int runTasks(TimeSlice slice) {
+        int tasks = 0;
+        slice.renew();
+        while (tasks < TASK_LIMIT && mailbox.runTask(slice)) {
+            tasks++;
+        }
+        return tasks;
+    }
+
     /** Stages the due deadlines. Returns the number of buckets that have any to commit. */
-    private int fireDeadlines(long nowNanos) {
+    private int fireDeadlines(long nowNanos, TimeSlice slice) {
         int buckets = 0;
         for (int i = 0; i < batches.size(); i++) {
             BucketWriteBatch batch = batches.get(i);
             if (batch.bucket().state() instanceof Bucket.Open
                     && batch.bucket().deadlines().isRoundDue(nowNanos, !mailbox.isEmpty())) {
                 try {
-                    batch.hasFired = batch.store().fireDeadlines(nowNanos, _ -> leader());
+                    batch.hasFired = batch.store().fireDeadlines(nowNanos, _ -> leader(), slice);
                 } catch (RuntimeException | Error e) {
                     fail(batch.store(), e);
                 }
@@ -231,27 +252,25 @@ public final class BucketAgent implements Runnable {
     }
 
     /** Drains and stages requests in small groups, prefetching for each group. */
-    private int drainMailbox() {
+    private int drainMailbox(TimeSlice slice) {
         int drained = 0;
-        group.clear(); // leftovers from an error were reported as failed; never stage them
-        while (mailbox.drain(take, Math.min(BucketStore.PREFETCH_GROUP, DRAIN_LIMIT - drained))
-                > 0) {
+        slice.renew();
+        while (!slice.isUsedUp()
+                && mailbox.peek(
+                        group, Math.min(BucketStore.PREFETCH_GROUP, DRAIN_LIMIT - drained))) {
             if (group.size() > 1) {
                 prefetch();
             }
-            for (int i = 0; i < group.size(); i++) {
-                stage(group.get(i));
-            }
-            drained += group.size();
-            group.clear();
+            drained += mailbox.drain(take, group.size(), slice);
         }
+        group.clear();
         return drained;
     }
 
-    /** Adds a request to its batch without allocating, so that a full heap cannot drop it. */
+    /** Stages a request. It joins its batch first, so that a full heap cannot drop it. */
     private void take(AppendRequest request) {
         batchOf(request).add(request);
-        group.add(request);
+        stage(request);
     }
 
     private void prefetch() {
@@ -298,26 +317,29 @@ public final class BucketAgent implements Runnable {
     }
 
     /** Retries the appends that wait for cold storage. Returns how many joined a batch. */
-    private int retryArchiveWaits() {
+    private int retryArchiveWaits(TimeSlice slice) {
         if (!batches.stream().allMatch(BucketWriteBatch::isEmpty)) {
             return 0; // after an error, a waiting append may still be linked into its old batch
         }
         int[] staged = {0};
-        archiveWaits.retry(request -> {
-            BucketWriteBatch batch = batchOf(request);
-            request.staged = null;
-            try {
-                request.staged = batch.store().stage(request, leader());
-            } catch (RuntimeException | Error e) {
-                fail(batch.store(), e);
-            }
-            if (BucketStore.waitsForArchive(request.staged)) {
-                return false;
-            }
-            batch.add(request);
-            staged[0]++;
-            return true;
-        });
+        slice.renew();
+        archiveWaits.retry(
+                request -> {
+                    BucketWriteBatch batch = batchOf(request);
+                    request.staged = null;
+                    try {
+                        request.staged = batch.store().stage(request, leader());
+                    } catch (RuntimeException | Error e) {
+                        fail(batch.store(), e);
+                    }
+                    if (BucketStore.waitsForArchive(request.staged)) {
+                        return false;
+                    }
+                    batch.add(request);
+                    staged[0]++;
+                    return true;
+                },
+                slice);
         return staged[0];
     }
 

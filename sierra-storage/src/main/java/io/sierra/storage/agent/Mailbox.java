@@ -1,8 +1,12 @@
 package io.sierra.storage.agent;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.Counter;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.internal.TimeSlice;
 import java.lang.invoke.VarHandle;
+import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReference;
@@ -102,11 +106,46 @@ public final class Mailbox {
         return count;
     }
 
-    private @Nullable AppendRequest poll() {
+    /** Like {@link #drain(Consumer, int)}, but also stops when the slice is used up. */
+    @Internal
+    public int drain(Consumer<AppendRequest> consumer, int limit, TimeSlice slice) {
+        int count = 0;
+        try {
+            while (count < limit && oldest() != null && slice.allowsNext()) {
+                count++;
+                consumer.accept(Objects.requireNonNull(poll()));
+            }
+        } finally {
+            taken.add(-count);
+        }
+        return count;
+    }
+
+    /**
+     * Fills a list with up to {@code limit} of the oldest requests, which stay queued. Owner only.
+     *
+     * @return false if no request is queued
+     */
+    @Internal
+    public boolean peek(List<AppendRequest> group, int limit) {
+        group.clear();
+        for (AppendRequest request = oldest();
+                request != null && group.size() < limit;
+                request = request.next) {
+            group.add(request);
+        }
+        return !group.isEmpty();
+    }
+
+    private @Nullable AppendRequest oldest() {
         if (oldestTaken == null) {
             takeAll();
         }
-        AppendRequest request = oldestTaken;
+        return oldestTaken;
+    }
+
+    private @Nullable AppendRequest poll() {
+        AppendRequest request = oldest();
         if (request != null) {
             oldestTaken = request.next;
             request.next = null;
@@ -147,6 +186,12 @@ public final class Mailbox {
             }
         }
         return count;
+    }
+
+    /** Runs the next task, unless there is none or the slice is used up. Owner only. */
+    @Internal
+    public boolean runTask(TimeSlice slice) {
+        return !tasks.isEmpty() && slice.allowsNext() && runTasks(1) > 0;
     }
 
     /** Returns true if no request or task is queued. Owner only. */

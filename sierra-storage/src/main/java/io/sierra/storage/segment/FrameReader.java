@@ -37,6 +37,11 @@ public final class FrameReader {
     /** For a longer frame, the copy would cost more than the cheaper accesses save. */
     private static final int MAX_COPIED_BYTES = 2 << 10;
 
+    /** How much of a field is compared at a time. */
+    private static final int COMPARED_BYTES = 8 << 10;
+
+    private static final byte[] NO_BYTES = {};
+
     private static final VarHandle SHORTS =
             MethodHandles.byteArrayViewVarHandle(short[].class, ByteOrder.LITTLE_ENDIAN);
     private static final VarHandle INTS =
@@ -68,6 +73,9 @@ public final class FrameReader {
     private SegmentId segment;
     private String file;
     private MemorySegment data;
+
+    /** Receives the parts of a field that is compared, if the frame's body is not copied. */
+    private byte[] compared = NO_BYTES;
 
     /** A buffer over {@link #data} from {@link #viewStart} on, which includes the current frame. */
     private ByteBuffer view;
@@ -948,11 +956,17 @@ public final class FrameReader {
             int from = (int) (offset - frame);
             return Arrays.equals(array, from, from + lengthBytes, bytes, 0, lengthBytes);
         }
-        int start = (int) (offset - viewStart);
-        for (int i = 0; i < lengthBytes; i++) {
-            if (view.get(start + i) != bytes[i]) {
+        // A bulk comparison in place would crash the JVM on an unreadable page; see MappedPages.
+        if (compared.length < Math.min(lengthBytes, COMPARED_BYTES)) {
+            compared = new byte[Math.min(lengthBytes, COMPARED_BYTES)];
+        }
+        for (int done = 0; done < lengthBytes; ) {
+            int length = Math.min(compared.length, lengthBytes - done);
+            copy(offset + done, length, compared, 0);
+            if (!Arrays.equals(compared, 0, length, bytes, done, done + length)) {
                 return false;
             }
+            done += length;
         }
         return true;
     }

@@ -14,6 +14,7 @@ import io.sierra.storage.TestOptions;
 import io.sierra.storage.deadline.internal.DeadlineClock;
 import io.sierra.storage.deadline.internal.DeadlineOptions;
 import io.sierra.storage.deadline.internal.DeadlineService;
+import io.sierra.storage.internal.TimeSlice;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.time.Instant;
@@ -98,6 +99,21 @@ final class BucketAgentDeadlineTest {
         }
         round();
         assertThat(deadlines.status().pending()).isZero();
+    }
+
+    @Test
+    void slowDeadlines_fireOnePerRound() {
+        for (int i = 0; i < 5; i++) {
+            place("order-" + i, 0);
+        }
+        millis += 60_000;
+        TimeSlice forOne = new TimeSlice(() -> nanos += TimeSlice.LENGTH_NANOS);
+
+        for (int fired = 1; fired <= 5; fired++) {
+            nanos += 1_000_000_000;
+            var _ = agent.doWork(nanos, forOne);
+            assertThat(deadlines.status().fired()).isEqualTo(fired);
+        }
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.sierra.storage.SyncPolicy;
 import io.sierra.storage.TestOptions;
 import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.internal.BackPressureCounts.Cause;
+import io.sierra.storage.internal.TimeSlice;
 import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.FileDevice;
@@ -24,7 +25,10 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -166,6 +170,49 @@ final class BucketAgentTest {
         assertThatThrownBy(() -> agent.doWork(start)).hasMessage("planted");
         agent.doWork(start);
         assertThat(syncsAtAnswer).containsExactly(1L);
+    }
+
+    @Test
+    void slowRequests_areAnsweredInSeveralRounds_inOrder() {
+        List<Long> versions = new ArrayList<>();
+        AppendSink recording =
+                new AppendSink() {
+                    @Override
+                    public void completed(AppendRequest request, AppendResult result) {
+                        versions.add(((AppendResult.Appended) result).firstPartitionSequence());
+                    }
+
+                    @Override
+                    public void flush() {}
+                };
+        BucketAgent agent = agent(SyncPolicy.ALWAYS);
+        for (int i = 0; i < 70; i++) {
+            offer(agent, recording);
+        }
+        AtomicLong nanos = new AtomicLong();
+        TimeSlice forTwo = new TimeSlice(() -> nanos.addAndGet(TimeSlice.LENGTH_NANOS / 2));
+
+        for (int done = 2; done <= 70; done += 2) {
+            assertThat(agent.doWork(start, forTwo)).isEqualTo(2);
+            assertThat(versions).hasSize(done);
+            assertThat(agent.queued()).isEqualTo(70 - done);
+        }
+        assertThat(versions).isEqualTo(LongStream.range(0, 70).boxed().toList());
+    }
+
+    @Test
+    void slowTasks_doNotStarveAppends() {
+        BucketAgent agent = agent(SyncPolicy.ALWAYS);
+        CompletableFuture<Void> first = agent.look();
+        CompletableFuture<Void> second = agent.look();
+        offer(agent, sink);
+        AtomicLong nanos = new AtomicLong();
+
+        agent.doWork(start, new TimeSlice(() -> nanos.addAndGet(TimeSlice.LENGTH_NANOS)));
+
+        assertThat(first).isDone();
+        assertThat(second).isNotDone();
+        assertThat(syncsAtAnswer).hasSize(1);
     }
 
     @Test

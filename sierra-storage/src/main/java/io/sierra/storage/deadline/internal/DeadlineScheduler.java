@@ -4,6 +4,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.deadline.internal.DeadlineClock.Reading;
+import io.sierra.storage.internal.TimeSlice;
 import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.read.EventReader;
 import java.util.List;
@@ -220,7 +221,8 @@ public final class DeadlineScheduler {
     }
 
     /** Fires a batch of due deadlines. Returns true if events may be waiting to be committed. */
-    public boolean runRound(long nowNanos, Leadership log) {
+    public boolean runRound(long nowNanos, TimeSlice slice, Leadership log) {
+        slice.renew();
         boolean hasClients = millisSince(lastAppendNanos, nowNanos) < ROUND_MILLIS;
         long paced = TimeUnit.NANOSECONDS.toMillis(PACED_PER_MILLI * (nowNanos - lastRoundNanos));
         budget = hasClients ? Math.clamp(paced, 1, BUCKET_BATCH) : BUCKET_BATCH;
@@ -257,7 +259,7 @@ public final class DeadlineScheduler {
                 wakeWithin(WAITING_MILLIS);
             } else {
                 partition.batchTerm = term;
-                fire(partition, table, log, now);
+                fire(partition, table, log, now, slice);
             }
             hasBatch |= !partition.batch.isEmpty();
         }
@@ -291,14 +293,21 @@ public final class DeadlineScheduler {
     }
 
     private void fire(
-            PartitionDeadlines partition, DeadlineTable table, Leadership log, Reading now) {
+            PartitionDeadlines partition,
+            DeadlineTable table,
+            Leadership log,
+            Reading now,
+            TimeSlice slice) {
         int limit = Math.min(budget, PARTITION_BATCH);
-        if (partition.batch.isEmpty() && limit > 0) {
+        if (partition.batch.isEmpty() && limit > 0 && slice.allowsNext()) {
             for (DeadlineTable.Entry entry :
                     table.due(now.safeMillis(), limit, partition.failedRounds)) {
                 budget--;
                 if (log.fire(partition.id, entry.sequence(), now)) {
                     partition.batch.add(entry);
+                }
+                if (!slice.allowsNext()) {
+                    break;
                 }
             }
             partition.batchEnd = log.nextSequence(partition.id);
