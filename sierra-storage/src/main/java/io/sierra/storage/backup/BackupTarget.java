@@ -93,7 +93,7 @@ public final class BackupTarget implements AutoCloseable {
     private static final Pattern UNSUPPORTED =
             Pattern.compile("Operation not (permitted|supported)|Illegal seek|Bad file descriptor");
 
-    /** Files allowed in a new target: leftovers of an interrupted first backup, and lost+found. */
+    /** Files allowed in a new target: leftovers of an interrupted first backup. */
     private static final Set<String> NAMES_WITHOUT_STORE_ID =
             Set.of(
                     "LOCK",
@@ -102,8 +102,7 @@ public final class BackupTarget implements AutoCloseable {
                     ColdCopyDevice.PATH,
                     MANIFESTS,
                     SEGMENTS,
-                    STORE_ID + AtomicFile.TEMPORARY_SUFFIX,
-                    "lost+found");
+                    STORE_ID + AtomicFile.TEMPORARY_SUFFIX);
 
     /** The heap for each tombstone in memory, including room for the rest of the process. */
     private static final int HEAP_BYTES_PER_TOMBSTONE = 2_048;

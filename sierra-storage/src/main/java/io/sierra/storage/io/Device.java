@@ -68,7 +68,10 @@ public interface Device extends AutoCloseable {
      */
     boolean exists(String path) throws IOException;
 
-    /** Returns the sorted names in a directory; empty if the directory does not exist. */
+    /**
+     * Returns the sorted names in a directory; empty if the directory does not exist. Omits what a
+     * desktop or a file system adds, such as {@code .DS_Store} and {@code lost+found}.
+     */
     List<String> list(String directory) throws IOException;
 
     /** Creates a directory and its parents, and syncs their directory entries. */
@@ -77,7 +80,7 @@ public interface Device extends AutoCloseable {
     /** Atomically renames a file or directory, replacing any existing file at the target. */
     void rename(String from, String to) throws IOException;
 
-    /** Deletes a file or an empty directory, if it exists. */
+    /** Deletes a file, or a directory whose {@link #list} is empty, if it exists. */
     void delete(String path) throws IOException;
 
     /** Deletes a file like {@link #delete}, but may free its disk space in the background. */

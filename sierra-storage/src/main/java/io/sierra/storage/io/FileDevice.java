@@ -6,7 +6,9 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.io.internal.DirectoryRemover;
 import io.sierra.storage.io.internal.FileOwnership;
+import io.sierra.storage.io.internal.ForeignFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.AsynchronousFileChannel;
@@ -208,6 +210,7 @@ public final class FileDevice implements Device {
             SymlinkChecker.requireTarget(resolveDirectory(path));
             return List.of();
         }
+        names.removeIf(ForeignFiles::isForeign);
         Collections.sort(names);
         return List.copyOf(names);
     }
@@ -231,7 +234,7 @@ public final class FileDevice implements Device {
 
     @Override
     public void delete(String path) throws IOException {
-        Files.deleteIfExists(resolve(path));
+        DirectoryRemover.deleteIfExists(resolve(path));
     }
 
     /** Frees a large file on a background thread, because that takes about 0.5 s per gigabyte. */

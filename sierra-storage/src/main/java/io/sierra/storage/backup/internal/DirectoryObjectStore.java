@@ -3,6 +3,7 @@ package io.sierra.storage.backup.internal;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.InodeShortage;
 import io.sierra.storage.io.internal.FileOwnership;
+import io.sierra.storage.io.internal.ForeignFiles;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -107,7 +108,7 @@ public final class DirectoryObjectStore implements ObjectStore {
         try (DirectoryStream<Path> children = Files.newDirectoryStream(root.resolve(folder))) {
             for (Path child : children) {
                 String key = (folder.isEmpty() ? "" : folder + "/") + child.getFileName();
-                if (key.equals("lost+found")
+                if (ForeignFiles.isForeign(String.valueOf(child.getFileName()))
                         || (key.compareTo(afterKey) < 0 && !afterKey.startsWith(key))
                         || (entries.size() == limit && entries.ceilingKey(key) == null)) continue;
                 if (Files.isDirectory(child)) {

@@ -47,7 +47,8 @@ public interface ObjectStore extends Closeable {
     Optional<Entry> stat(String key) throws IOException;
 
     /**
-     * Lists objects at any depth in key order.
+     * Lists objects at any depth in key order, except for those that a desktop or a file system
+     * adds.
      *
      * @param folder the common part of the keys without a trailing slash, or empty for all objects
      * @param afterKey the exclusive lower bound, or empty

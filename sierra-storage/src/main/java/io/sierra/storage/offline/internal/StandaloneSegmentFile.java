@@ -8,6 +8,7 @@ import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.io.internal.ForeignFiles;
 import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameKind;
@@ -136,7 +137,10 @@ public record StandaloneSegmentFile(Path path, SegmentId id) {
             return List.of();
         }
         try (Stream<Path> entries = Files.list(directory)) {
-            return entries.map(entry -> String.valueOf(entry.getFileName())).sorted().toList();
+            return entries.map(entry -> String.valueOf(entry.getFileName()))
+                    .filter(name -> !ForeignFiles.isForeign(name))
+                    .sorted()
+                    .toList();
         }
     }
 }

@@ -4,6 +4,7 @@ import io.sierra.storage.WrongSettingException;
 import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.internal.ObjectStore;
 import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.io.internal.ForeignFiles;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -248,8 +249,9 @@ final class S3ObjectStore implements ObjectStore {
             return client.listObjectsV2Paginator(request.build()).contents().stream()
                     .filter(object ->
                             !object.key().endsWith("/")) // A folder made in a web console.
-                    .limit(limit)
                     .map(this::toEntry)
+                    .filter(entry -> !ForeignFiles.isForeignKey(entry.key()))
+                    .limit(limit)
                     .toList();
         } catch (SdkException e) {
             throw failure("list", folder, e);

@@ -6,6 +6,7 @@ import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.PackedFile;
+import io.sierra.storage.io.internal.ForeignFiles;
 import io.sierra.storage.read.TextSearch;
 import java.io.IOException;
 import java.nio.file.FileVisitOption;
@@ -89,7 +90,7 @@ final class StoreFileSearch {
                 }
                 searched.add(file);
             } catch (IOException e) {
-                handle(file.path.toString(), e);
+                onUnreadable(file.path, e);
             }
             progress.accept(size);
         });
@@ -122,12 +123,22 @@ final class StoreFileSearch {
 
                     @Override
                     public FileVisitResult visitFileFailed(Path file, IOException cause) {
-                        if (!file.endsWith("lost+found")) { // readable only by root
-                            handle(file.toString(), cause);
-                        }
+                        onUnreadable(file, cause);
                         return FileVisitResult.CONTINUE;
                     }
                 });
+    }
+
+    /**
+     * The trash or a deleted file on NFS may hold the text, so foreign files are searched too. Many
+     * are readable only by root, which is no failure.
+     */
+    private void onUnreadable(Path path, IOException cause) {
+        Path root = Path.of(store.describe(""));
+        if (!path.startsWith(root)
+                || !ForeignFiles.isForeignKey(root.relativize(path).toString())) {
+            handle(path.toString(), cause);
+        }
     }
 
     private boolean contains(Path path) throws IOException {

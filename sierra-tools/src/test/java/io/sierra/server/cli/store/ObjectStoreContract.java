@@ -81,6 +81,23 @@ abstract class ObjectStoreContract {
     }
 
     @Test
+    void list_omitsForeignFiles_andStillFillsItsLimit() throws IOException {
+        try (ObjectStore store = open("browsed")) {
+            for (String key :
+                    List.of(".DS_Store", "log/._1", "log/._2", "log/1", "log/2", "log/@eaDir/1")) {
+                store.create(key, new byte[1]);
+            }
+
+            assertThat(store.list("log", "", 1))
+                    .map(ObjectStore.Entry::key)
+                    .containsExactly("log/1");
+            assertThat(store.list("", "", 9))
+                    .map(ObjectStore.Entry::key)
+                    .containsExactly("log/1", "log/2");
+        }
+    }
+
+    @Test
     void list_continuesAcrossPages() throws IOException {
         List<String> keys =
                 IntStream.range(10_000, 11_010).mapToObj(number -> "log/" + number).toList();

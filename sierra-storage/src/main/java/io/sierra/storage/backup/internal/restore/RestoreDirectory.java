@@ -29,8 +29,8 @@ import java.util.Set;
 public record RestoreDirectory(Device device) {
     private static final String MARKER = BackupDirectoryLayout.UNFINISHED_RESTORE;
 
-    /** Files that a fresh file system or a lock attempt leaves in an otherwise empty directory. */
-    private static final Set<String> IGNORED_FILES = Set.of("lost+found", "LOCK");
+    /** Files that a lock attempt leaves in an otherwise empty directory. */
+    private static final Set<String> IGNORED_FILES = Set.of("LOCK");
 
     private static final List<String> OWN_PREFIXES =
             List.of(

@@ -3,6 +3,7 @@ package io.sierra.storage.backup.internal.targets;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.InodeShortage;
+import io.sierra.storage.io.internal.DirectoryRemover;
 import io.sierra.storage.io.internal.FileOwnership;
 import java.io.Closeable;
 import java.io.IOException;
@@ -55,6 +56,6 @@ record StagingDirectory(Path path, Device device) implements Closeable {
                 device.delete(name);
             }
         }
-        Files.deleteIfExists(path);
+        DirectoryRemover.deleteIfExists(path);
     }
 }
