@@ -3,7 +3,7 @@ package io.sierra.cluster;
 import java.time.Duration;
 
 /**
- * Settings of the scrub, which rereads sealed segments to find corruption.
+ * Settings of the scrub, which rereads the segments to find corruption.
  *
  * @param delay time from startup to the first pass, 0 or more
  * @param bytesPerSecond maximum read rate; 0 to check only segments in which a read hit corruption

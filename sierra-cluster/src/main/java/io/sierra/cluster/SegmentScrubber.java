@@ -11,11 +11,13 @@ import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.FrameLocation;
+import io.sierra.storage.internal.DurableEnd;
 import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -33,7 +35,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Periodically rereads sealed segments at a limited rate, on its own thread. Rebuilds corrupt
+ * Periodically rereads all durable frames at a limited rate, on its own thread. Rebuilds corrupt
  * indexes, and takes a partition offline if two checks find that it has lost acknowledged entries.
  *
  * <p>A segment in which a read or a pass hits corruption is checked immediately, because a pass may
@@ -169,7 +171,7 @@ final class SegmentScrubber {
     private void scrubOnce() {
         suspects.clear(); // frames that passed may be corrupt by now
         try (StoreFiles files = StoreFiles.open(directory)) {
-            status = status.withPassStarted(StoreCheck.bytesToScrub(files));
+            status = status.withPassStarted(StoreCheck.bytesToScrub(files, this::durableEndOf));
             for (Bucket bucket : store.buckets()) {
                 awaitLoaded(bucket);
                 if (bucket.state() instanceof Bucket.Open) {
@@ -214,7 +216,11 @@ final class SegmentScrubber {
             first.forEach(finding -> reportToHealer(bucket.bucketId(), finding));
             return;
         }
-        awaitRecheck();
+        if (OpenSegmentScrub.sealIfCorrupt(bucket, first, this::pause)) {
+            // The next segment's checkpoint now also shows the loss of a log's last entries.
+            first = checkOnce(files, new FindingCollector(isThrottled, isSwapped), scrub);
+        }
+        pause(options.doubt());
         Set<Finding> again =
                 new HashSet<>(
                         checkOnce(files, new FindingCollector(isThrottled, isSwapped), scrub));
@@ -234,9 +240,9 @@ final class SegmentScrubber {
         }
     }
 
-    private void awaitRecheck() {
+    private void pause(Duration time) {
         try {
-            if (closing.await(options.doubt().toNanos(), TimeUnit.NANOSECONDS)) {
+            if (closing.await(time.toNanos(), TimeUnit.NANOSECONDS)) {
                 throw new CancellationException();
             }
         } catch (InterruptedException _) {
@@ -246,10 +252,14 @@ final class SegmentScrubber {
     }
 
     /** Returns the corrupt frames found, and rebuilds corrupt indexes along the way. */
-    private static List<Finding> checkOnce(StoreFiles files, FindingCollector pass, Scrub scrub)
+    private List<Finding> checkOnce(StoreFiles files, FindingCollector pass, Scrub scrub)
             throws IOException {
-        scrub.run(new StoreCheck(files, pass));
+        scrub.run(new StoreCheck(files, this::durableEndOf, pass));
         return pass.corruptions;
+    }
+
+    private DurableEnd durableEndOf(int bucketId) {
+        return OpenSegmentScrub.durableEndOf(store.buckets().get(bucketId), isReplica);
     }
 
     private void takeOffline(Finding finding) throws IOException {

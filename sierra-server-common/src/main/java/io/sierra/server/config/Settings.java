@@ -298,7 +298,7 @@ public record Settings(
     public record Group(int memberTimeoutMillis) {}
 
     /**
-     * The background scrub, which rereads sealed segments to find corruption.
+     * The background scrub, which rereads the segments to find corruption.
      *
      * @param bytesPerSecond the read rate limit; 0 disables the scrub
      * @param intervalHours the time from the end of one pass to the start of the next

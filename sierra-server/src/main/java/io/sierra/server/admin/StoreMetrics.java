@@ -288,7 +288,7 @@ final class StoreMetrics {
                 scrub.findings());
         out.counter(
                 "scrub_passes",
-                "Number of completed scrub passes over all sealed segments.",
+                "Number of completed scrub passes over all segments.",
                 scrub.passes());
         if (scrub.lastEndMillis() > 0) {
             out.gauge(

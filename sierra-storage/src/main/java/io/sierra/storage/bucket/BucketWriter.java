@@ -12,6 +12,7 @@ import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.OpenIndex;
 import io.sierra.storage.internal.BackPressureCounts.Cause;
+import io.sierra.storage.internal.DurableEnd;
 import io.sierra.storage.io.FileWindow;
 import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.log.UnconfirmedEntry;
@@ -796,6 +797,12 @@ final class BucketWriter implements AutoCloseable {
     /** Exclusive end of the frames in the open segment. Any thread. */
     long writtenEnd() {
         return segmentWriter.writtenEnd();
+    }
+
+    /** Any thread. */
+    DurableEnd durableEnd() {
+        SegmentWriter open = segmentWriter;
+        return new DurableEnd(open.segment().segmentNumber(), open.durableEnd());
     }
 
     long syncs() {

@@ -6,6 +6,7 @@ import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.index.BucketIndex;
+import io.sierra.storage.internal.DurableEnd;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.CorruptSegmentException;
@@ -144,6 +145,10 @@ public final class HealableBucket {
                 return new OpenSegment(segments - 1, dataEnd);
             }
         }
+    }
+
+    public DurableEnd durableEnd() {
+        return store.writer().durableEnd();
     }
 
     public void setRollPolicy(RollPolicy policy) {

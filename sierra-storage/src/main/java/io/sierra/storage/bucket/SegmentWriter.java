@@ -54,7 +54,7 @@ final class SegmentWriter implements AutoCloseable {
     private @Nullable ByteBuffer unsyncedTail;
 
     private final long resumedAt;
-    private long durableEnd;
+    @Published private volatile long durableEnd;
     private int averageBatchBytes;
 
     /** The offset from which the file's space may be reserved, but not yet written. */
@@ -115,7 +115,7 @@ final class SegmentWriter implements AutoCloseable {
         return writtenEnd;
     }
 
-    /** Exclusive end of the bytes that are known to survive a power loss. */
+    /** Exclusive end of the bytes that are known to survive a power loss. Any thread. */
     long durableEnd() {
         return durableEnd;
     }

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BucketCheck implements LogWalk.Listener {
     private final StoreFiles files;
+    private final ScrubExtent extent;
     private final int bucketId;
     private final CheckListener listener;
     private final LogFindingCollector logs;
@@ -62,16 +63,17 @@ final class BucketCheck implements LogWalk.Listener {
 
     /**
      * Creates a check; {@code running} means that a server has the store open. Without {@code
-     * indexes} it is a scrub, which verifies only the checksums of indexes and skips the part of
-     * the open segment that startup reads.
+     * indexes} it is a scrub, which verifies only the checksums of indexes.
      */
     BucketCheck(
             StoreFiles files,
+            ScrubExtent extent,
             int bucketId,
             @Nullable SegmentIndexVerifier indexes,
             boolean running,
             CheckListener listener) {
         this.files = files;
+        this.extent = extent;
         this.bucketId = bucketId;
         this.indexes = indexes;
         this.gone = indexes == null ? new ExpiryTracker() : indexes.gone();
@@ -88,7 +90,7 @@ final class BucketCheck implements LogWalk.Listener {
         for (SegmentFile segment : list) {
             int number = segment.id().segmentNumber();
             if (!segment.isUnexamined()) {
-                check(segment);
+                check(indexes == null ? extent.of(segment) : segment);
             } else if (canBeginAt(list.get(number + 1))) {
                 skipArchived(segment);
             } else {
@@ -112,15 +114,10 @@ final class BucketCheck implements LogWalk.Listener {
         if (list.get(segmentNumber).isUnexamined()) {
             list = files.segments(bucketId); // a read found corruption in cold storage
         }
-        SegmentFile segment = list.get(segmentNumber);
-        SegmentFile toCheck =
-                segment.kind() == SegmentFile.Kind.OPEN
-                        ? files.beforeLastBookmark(segment)
-                        : segment;
-        if (toCheck != null && toCheck.hasFrames() && files.checkpoint(segment.id()).isPresent()) {
-
-            checkFrames(toCheck);
-            if (segment.hasSuccessor()) {
+        SegmentFile segment = extent.of(list.get(segmentNumber));
+        if (segment.hasFrames() && files.checkpoint(segment.id()).isPresent()) {
+            checkFrames(segment);
+            if (segmentNumber + 1 < list.size() && segment.hasSuccessor()) {
                 checkBeginning(list.get(segmentNumber + 1));
             }
             logs.end().forEach(listener::found);
@@ -172,15 +169,7 @@ final class BucketCheck implements LogWalk.Listener {
     private void check(SegmentFile segment) throws IOException {
         String file = files.describe(segment.id().dataFile());
         switch (segment.kind()) {
-            case SEALED -> checkFrames(segment);
-            case OPEN -> {
-                SegmentFile toCheck = indexes == null ? files.beforeLastBookmark(segment) : segment;
-                if (toCheck != null) {
-                    checkFrames(toCheck);
-                } else {
-                    checkBeginning(segment);
-                }
-            }
+            case SEALED, OPEN -> checkFrames(segment);
             case MISSING -> {
                 String problem =
                         files.isMissing(bucketId)

@@ -1,6 +1,8 @@
 package io.sierra.storage.check;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.index.ScannedIndex;
+import io.sierra.storage.internal.DurableEnd;
 import io.sierra.storage.internal.HeapPlan;
 import io.sierra.storage.io.Scratch;
 import java.io.IOException;
@@ -11,6 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.IntFunction;
 
 /** Verifies or scrubs a whole store, even while a server is writing to it. */
 public final class StoreCheck {
@@ -18,10 +21,23 @@ public final class StoreCheck {
     private static final long BYTES_PER_THREAD = 192L << 20;
 
     private final StoreFiles files;
+    private final ScrubExtent extent;
     private final CheckListener listener;
 
     public StoreCheck(StoreFiles files, CheckListener listener) {
-        this.files = files;
+        this(new ScrubExtent(files, /* durableEnds= */ null), listener);
+    }
+
+    /** Creates a check within the server, which knows the durable end of each bucket. */
+    @Internal
+    public StoreCheck(
+            StoreFiles files, IntFunction<DurableEnd> durableEnds, CheckListener listener) {
+        this(new ScrubExtent(files, durableEnds), listener);
+    }
+
+    private StoreCheck(ScrubExtent extent, CheckListener listener) {
+        this.files = extent.files();
+        this.extent = extent;
         this.listener = listener;
     }
 
@@ -35,23 +51,30 @@ public final class StoreCheck {
 
     /** Estimates the bytes that {@link #verify} will read. */
     public static long bytesToVerify(StoreFiles files) throws IOException {
-        return bytesOf(files, /* isVerify= */ true);
+        return bytesOf(new ScrubExtent(files, /* durableEnds= */ null), /* isVerify= */ true);
     }
 
     /** Estimates the bytes that {@link #scrub()} will read. */
     public static long bytesToScrub(StoreFiles files) throws IOException {
-        return bytesOf(files, /* isVerify= */ false);
+        return bytesOf(new ScrubExtent(files, /* durableEnds= */ null), /* isVerify= */ false);
     }
 
-    /** Sums the segment and index sizes. A scrub stops at the open segment's last bookmark. */
-    private static long bytesOf(StoreFiles files, boolean isVerify) throws IOException {
+    /** Like {@link #bytesToScrub(StoreFiles)}, within the server. */
+    @Internal
+    public static long bytesToScrub(StoreFiles files, IntFunction<DurableEnd> durableEnds)
+            throws IOException {
+        return bytesOf(new ScrubExtent(files, durableEnds), /* isVerify= */ false);
+    }
+
+    /** Sums the segment and index sizes. */
+    private static long bytesOf(ScrubExtent extent, boolean isVerify) throws IOException {
+        StoreFiles files = extent.files();
         long bytes = 0;
         for (int bucket = 0; bucket < files.partitioning().bucketCount(); bucket++) {
             for (SegmentFile segment :
                     isVerify ? files.segments(bucket) : files.segmentsToScrub(bucket)) {
-                boolean endsAtBookmark = segment.kind() == SegmentFile.Kind.OPEN && !isVerify;
-                SegmentFile read = endsAtBookmark ? files.beforeLastBookmark(segment) : segment;
-                if (read != null && read.hasFrames()) {
+                SegmentFile read = extent.of(segment);
+                if (read.hasFrames()) {
                     bytes += read.dataBytes();
                 }
                 bytes += files.lengthOf(segment.indexFiles());
@@ -80,14 +103,13 @@ public final class StoreCheck {
             throws IOException {
         try (SegmentIndexVerifier indexes =
                 new SegmentIndexVerifier(files, bucketId, scratch, heapBytes, running, listener)) {
-            return new BucketCheck(files, bucketId, indexes, running, listener).run();
+            return new BucketCheck(files, extent, bucketId, indexes, running, listener).run();
         }
     }
 
     /**
-     * Scrubs one bucket at a time, reading from disk everything that startup does not: all frames,
-     * the logs and the index checksums. Segments in cold storage are skipped, but not their
-     * indexes.
+     * Scrubs one bucket at a time, reading from disk all durable frames, the logs and the index
+     * checksums. Segments in cold storage are skipped, but not their indexes.
      */
     public CheckCounts scrub() throws IOException {
         CheckCounts counts = CheckCounts.NONE;
@@ -99,15 +121,16 @@ public final class StoreCheck {
 
     /** Like {@link #scrub()}, for one bucket. */
     public CheckCounts scrub(int bucketId) throws IOException {
-        return new BucketCheck(files, bucketId, null, files.holder().isPresent(), listener).run();
+        return new BucketCheck(files, extent, bucketId, null, files.holder().isPresent(), listener)
+                .run();
     }
 
     /**
      * Like {@link #scrub()}, for one segment and its index. Finds only losses that the segment
-     * itself shows, and nothing if its checkpoint is corrupt or after the last bookmark.
+     * itself shows, and nothing if its checkpoint is corrupt.
      */
     public CheckCounts scrub(int bucketId, int segmentNumber) throws IOException {
-        return new BucketCheck(files, bucketId, null, files.holder().isPresent(), listener)
+        return new BucketCheck(files, extent, bucketId, null, files.holder().isPresent(), listener)
                 .run(segmentNumber);
     }
 

@@ -391,12 +391,6 @@ public final class StoreFiles implements AutoCloseable {
         }
     }
 
-    /** Returns the part of an open segment that startup no longer reads, or null if none. */
-    @Nullable SegmentFile beforeLastBookmark(SegmentFile open) throws IOException {
-        long end = provenEnd(open.id());
-        return end == 0 ? null : open.endingAt(end);
-    }
-
     private long provenEnd(SegmentId id) throws IOException {
         return new Bookmarks(device, SegmentId.bucketDirectory(id.bucketId()), id.segmentNumber())
                 .provenEnd();

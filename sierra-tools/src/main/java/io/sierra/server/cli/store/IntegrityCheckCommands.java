@@ -109,7 +109,7 @@ final class IntegrityCheckCommands {
     @Command(
             name = "scrub",
             description = {
-                "Check only the checksums of sealed segments, which is faster than verify.",
+                "Check only the checksums of segments and indexes, which is faster than verify.",
                 "The command reads the segments from the disk, like the background scrub of the"
                     + " server. It changes nothing, and you can run it while a server is running."
             },
