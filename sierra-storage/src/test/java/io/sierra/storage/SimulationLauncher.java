@@ -28,6 +28,7 @@ public final class SimulationLauncher {
               --membership      only the part of --cluster with duplicate and foreign nodes
               --losses          only the part of --cluster with accepted losses
               --healing         only the part of --cluster with corrupt replicas
+              --lost-files      only the part of --cluster with lost buckets and small files
               --clone           like --cluster, but nodes lose their disks and clone the others
               --protocol        instead, the replicas of one partition with logs in memory
               --transfer        instead, export and import between servers that trim and erase

@@ -17,16 +17,18 @@ final class ClusterSimulationMain {
     static final String LOSSES = "--losses";
     static final String HEALING = "--healing";
     static final String CLONE = "--clone";
+    static final String LOST_FILES = "--lost-files";
     private static final String PROTOCOL = "--protocol";
 
     private static final long FIRST_SEED_WITH_MEMBERSHIP = 30_000;
     private static final long FIRST_SEED_WITH_HEALING = 50_000;
+    private static final long FIRST_SEED_WITH_LOST_FILES = 60_000;
 
     private ClusterSimulationMain() {}
 
     public static void main(String[] args) throws Exception {
         String option =
-                Stream.of(PROTOCOL, MEMBERSHIP, LOSSES, HEALING, CLONE)
+                Stream.of(PROTOCOL, MEMBERSHIP, LOSSES, HEALING, CLONE, LOST_FILES)
                         .filter(List.of(args)::contains)
                         .findFirst()
                         .orElse(CLUSTER);
@@ -36,6 +38,7 @@ final class ClusterSimulationMain {
                     case MEMBERSHIP -> MembershipSimulation::run;
                     case HEALING -> ClusterStoreSimulation::tellHealing;
                     case CLONE -> ClusterStoreSimulation::tellClones;
+                    case LOST_FILES -> ClusterStoreSimulation::tellLostFiles;
                     case LOSSES -> ClusterStoreSimulation::tellLosses;
                     default -> ClusterSimulationMain::runCluster;
                 };
@@ -45,14 +48,16 @@ final class ClusterSimulationMain {
     }
 
     /**
-     * Gives one in four random seeds to the simulation of the membership, and one in eight to
-     * healing.
+     * Gives one in four random seeds to the simulation of the membership, and one in eight each to
+     * healing and to lost files.
      */
     private static void runCluster(long seed, SimulationTrace trace) throws IOException {
         if (seed >= FIRST_SEED_WITH_MEMBERSHIP && seed % 4 == 3) {
             MembershipSimulation.run(seed, trace);
         } else if (seed >= FIRST_SEED_WITH_HEALING && seed % 8 == 1) {
             ClusterStoreSimulation.tellHealing(seed, trace);
+        } else if (seed >= FIRST_SEED_WITH_LOST_FILES && seed % 8 == 5) {
+            ClusterStoreSimulation.tellLostFiles(seed, trace);
         } else {
             ClusterStoreSimulation.tell(seed, trace);
         }

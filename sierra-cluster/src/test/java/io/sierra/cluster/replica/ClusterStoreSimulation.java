@@ -108,6 +108,11 @@ final class ClusterStoreSimulation {
         new ClusterStoreSimulation(seed, trace, /* clones= */ true).runWithClones();
     }
 
+    /** Runs only the loss of bucket directories and small files, amid the other faults. */
+    static void tellLostFiles(long seed, SimulationTrace trace) throws IOException {
+        new ClusterStoreSimulation(seed, trace).runWithLostFiles();
+    }
+
     /** Returns true for half of the even seeds and half of the odd seeds. */
     static boolean compresses(long seed) {
         return Long.bitCount(seed) % 2 == 1;
@@ -233,6 +238,52 @@ final class ClusterStoreSimulation {
         clients.check();
         requireErased();
         corruption.verify();
+    }
+
+    private void runWithLostFiles() throws IOException {
+        for (SimulatedServer server : servers) {
+            server.start(DiskFault.NONE);
+        }
+        hasLostDisk = true; // each round may lose a disk
+        new SimulatedHealers(world, network, servers).start();
+        stopFaults();
+        for (int round = world.random().nextInt(3); round >= 0; round--) {
+            await("all copies are there", this::incomplete);
+            loseFilesWhileReplicaLags();
+        }
+        requireProgress();
+        settle();
+        clients.check();
+        requireErased();
+    }
+
+    /**
+     * Damages a node, and leaves it alone with a node that lacks acknowledged events. If the
+     * damaged node still voted, the lagging node would lead.
+     */
+    private void loseFilesWhileReplicaLags() throws IOException {
+        List<SimulatedServer> others = new ArrayList<>(members());
+        Collections.shuffle(others, world.random());
+        LostFileScenario loss = new LostFileScenario(world, others.removeLast());
+        SimulatedServer lagging = others.removeLast();
+        lagging.hold();
+        requireProgress();
+        others.forEach(SimulatedServer::hold);
+        loss.damageAndStart();
+        lagging.startNow();
+        pass(40 * STEP);
+
+        others.forEach(SimulatedServer::release);
+        isQuiet = false;
+        for (int i = world.random().nextInt(4); i > 0; i--) {
+            injectFault();
+            pass(world.random().nextLong(1_500) * MILLI);
+        }
+        stopFaults();
+        pass(50 * STEP); // outlasts the restarts and repairs that earlier faults have scheduled
+        requireProgress();
+        await("the node reports its missing bucket", loss::missingAdvice);
+        loss.remedy();
     }
 
     private void runWithClones() throws IOException {

@@ -90,6 +90,17 @@ final class ClusterStoreSimulationTest {
                 RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS, seeds));
     }
 
+    @Test
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    @SystemTest
+    void withLostBucketsAndSmallFiles_noAcknowledgedEventIsLost() {
+        SimulationRun.assertPasses(
+                ClusterSimulationMain.LOST_FILES,
+                ClusterStoreSimulation::tellLostFiles,
+                RandomTestSeeds.from(
+                        ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS, TestScale.sampled(1, 8)));
+    }
+
     private static void simulate(LongStream seeds) {
         SimulationRun.assertPasses(
                 ClusterSimulationMain.CLUSTER, ClusterStoreSimulation::tell, seeds);

@@ -1,7 +1,6 @@
 package io.sierra.cluster.replica;
 
 import static io.sierra.cluster.replica.CommittedEventsModel.violation;
-import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
 import io.sierra.storage.CheckFindingRecorder;
 import io.sierra.storage.EventStore;
@@ -9,10 +8,6 @@ import io.sierra.storage.MetaFile;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.check.Finding;
-import io.sierra.storage.healing.internal.Donors;
-import io.sierra.storage.healing.internal.EntryDonor;
-import io.sierra.storage.healing.internal.HealingContext;
-import io.sierra.storage.healing.internal.HealingOptions;
 import io.sierra.storage.internal.HealingStatus;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
@@ -26,14 +21,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
-import java.util.WeakHashMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -49,17 +41,8 @@ final class CorruptionScenario {
     /** The only node whose open segment is corrupted, which may then need an empty disk. */
     private static final int NODE_WITH_OPEN_SEGMENT = 1;
 
-    private static final HealingOptions OPTIONS =
-            new HealingOptions(
-                    /* recheckMillis= */ 200,
-                    /* maxRetryMillis= */ 200,
-                    /* maxRewrites= */ Integer.MAX_VALUE,
-                    /* maxRewritesOfSegment= */ Integer.MAX_VALUE);
-
     private final SimulationEnvironment world;
-    private final SimulatedNetwork network;
     private final List<SimulatedServer> servers;
-    private final Map<SimulatedProcess, EntryDonor> donors = new WeakHashMap<>();
     private boolean hasCorruptedOpenSegment;
     private int corruptions;
 
@@ -72,67 +55,8 @@ final class CorruptionScenario {
     CorruptionScenario(
             SimulationEnvironment world, SimulatedNetwork network, List<SimulatedServer> servers) {
         this.world = world;
-        this.network = network;
         this.servers = servers;
-        servers.forEach(this::runHealer);
-    }
-
-    private void runHealer(SimulatedServer server) {
-        world.time().after(world.random().nextLong(5, 60) * MILLI, () -> runHealer(server));
-        SimulatedProcess node = server.process();
-        if (node == null) {
-            return;
-        }
-        try {
-            var _ =
-                    node.store()
-                            .healer()
-                            .step(
-                                    new HealingContext(
-                                            OPTIONS,
-                                            new SimulatedDonors(server.index()),
-                                            () -> world.time().now() / MILLI,
-                                            problem ->
-                                                    world.note(
-                                                            "%s confirms %s", node.self(), problem),
-                                            () -> false));
-        } catch (RuntimeException e) {
-            if (!node.isDown()) {
-                throw e;
-            }
-        }
-    }
-
-    private final class SimulatedDonors implements Donors {
-        private final int self;
-
-        SimulatedDonors(int self) {
-            this.self = self;
-        }
-
-        @Override
-        public List<Integer> nodesFor(int partitionId) {
-            List<Integer> others =
-                    new ArrayList<>(
-                            servers.stream()
-                                    .map(SimulatedServer::index)
-                                    .filter(node -> node != self)
-                                    .toList());
-            Collections.shuffle(others, world.random());
-            return others;
-        }
-
-        @Override
-        public Reply fetch(int node, Request request) throws IOException {
-            SimulatedProcess donor = servers.get(node).process();
-            if (donor == null
-                    || !network.links().isOpen(self, node)
-                    || !network.links().isOpen(node, self)) {
-                throw new IOException("not reachable");
-            }
-            return donors.computeIfAbsent(donor, _ -> new EntryDonor(donor.store().buckets()))
-                    .supply(request);
-        }
+        new SimulatedHealers(world, network, servers).start();
     }
 
     /** Corrupts a random segment, unless that would destroy the last copy of an entry. */
