@@ -8,6 +8,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.internal.CreatedBuckets;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.SegmentId;
@@ -301,6 +302,7 @@ final class DiskFullTest {
         try (TestStore disk = new TestStore(1)) {
             disk.kill();
             disk.disk().delete(TestStore.dataFile(0));
+            disk.disk().delete(CreatedBuckets.PATH);
             assertThatThrownBy(() -> disk.startWithUsableBytes(LITTLE))
                     .isInstanceOf(IOException.class)
                     .hasMessageEndingWith(

@@ -72,8 +72,13 @@ final class RestoreInterruptionTest {
     private void assertComplete(String failure) throws IOException {
         List<String> expected =
                 linkedFiles(disk).isEmpty()
-                        ? List.of("buckets", "history-id", MetaFile.PATH)
-                        : List.of("buckets", "first-start", "history-id", MetaFile.PATH);
+                        ? List.of("buckets", "buckets-created", "history-id", MetaFile.PATH)
+                        : List.of(
+                                "buckets",
+                                "buckets-created",
+                                "first-start",
+                                "history-id",
+                                MetaFile.PATH);
         assertThat(disk.list("")).as(failure).isEqualTo(expected);
         assertThat(coldFiles(cold)).as(failure).isEqualTo(linkedFiles(disk));
         assertThat(stateOf(disk)).as(failure).isEqualTo(backup.expected);
