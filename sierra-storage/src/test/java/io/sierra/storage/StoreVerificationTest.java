@@ -17,6 +17,7 @@ import io.sierra.storage.check.FrameScan.Step;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.internal.DurableEnd;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -25,6 +26,7 @@ import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.LogEntry;
+import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
@@ -37,6 +39,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -108,6 +111,32 @@ final class StoreVerificationTest {
         assertThat(counts.streams()).isEqualTo(3);
         assertThat(counts.frames()).isGreaterThan(counts.events());
         assertThat(scrub().findings).isEmpty();
+    }
+
+    /** A crash during a segment roll leaves the next segment's directory. */
+    @Test
+    void scrub_ofASegmentThatGrowsAndRollsMeanwhile_findsNothing() throws IOException {
+        try (TestStore store = new TestStore(1)) {
+            store.append(0, "first");
+            StoreFiles files = StoreFiles.open(store.disk());
+            store.disk().createDirectories(files.segment(0, 1).directory());
+            CheckFindingRecorder recorder = new CheckFindingRecorder();
+            DurableEnd before = new DurableEnd(0, store.entry(0, 0).end());
+            IntFunction<DurableEnd> rollsAfterFirstCall =
+                    _ -> {
+                        if (store.bucket().segments() > 1) {
+                            return new DurableEnd(1, SegmentHeader.LENGTH_BYTES + 1);
+                        }
+                        while (store.bucket().segments() == 1) {
+                            store.append(0, "x".repeat(20_000));
+                        }
+                        return before;
+                    };
+
+            new StoreCheck(files, rollsAfterFirstCall, recorder).scrub(0);
+
+            assertThat(recorder.findings).isEmpty();
+        }
     }
 
     /** Direct reads must be block-aligned, and an alignment error is not corruption. */

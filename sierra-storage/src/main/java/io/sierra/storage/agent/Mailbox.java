@@ -93,17 +93,7 @@ public final class Mailbox {
 
     /** Passes up to {@code limit} requests to the consumer, oldest first. Owner only. */
     public int drain(Consumer<AppendRequest> consumer, int limit) {
-        int count = 0;
-        while (count < limit) {
-            AppendRequest request = poll();
-            if (request == null) {
-                break;
-            }
-            count++;
-            consumer.accept(request);
-        }
-        taken.add(-count);
-        return count;
+        return drain(consumer, limit, TimeSlice.unlimited());
     }
 
     /** Like {@link #drain(Consumer, int)}, but also stops when the slice is used up. */

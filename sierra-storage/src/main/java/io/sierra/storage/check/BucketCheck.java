@@ -90,7 +90,11 @@ final class BucketCheck implements LogWalk.Listener {
         for (SegmentFile segment : list) {
             int number = segment.id().segmentNumber();
             if (!segment.isUnexamined()) {
-                check(indexes == null ? extent.of(segment) : segment);
+                SegmentFile part = indexes == null ? extent.of(segment) : segment;
+                check(part);
+                if (ScrubExtent.endsAtDurableEnd(part)) {
+                    break; // a segment that was begun meanwhile would not continue this part
+                }
             } else if (canBeginAt(list.get(number + 1))) {
                 skipArchived(segment);
             } else {

@@ -32,6 +32,11 @@ record ScrubExtent(StoreFiles files, @Nullable IntFunction<DurableEnd> durableEn
                 : with(listed, Kind.NOT_BEGUN, SegmentFile.UNKNOWN_END);
     }
 
+    /** Returns true if the writer may have added frames after the part that {@link #of} chose. */
+    static boolean endsAtDurableEnd(SegmentFile part) {
+        return part.kind() == Kind.OPEN && part.dataEnd() != SegmentFile.UNKNOWN_END;
+    }
+
     private static SegmentFile with(SegmentFile segment, Kind kind, long dataEnd) {
         return new SegmentFile(
                 segment.id(), kind, dataEnd, segment.lengthBytes(), segment.indexFiles());

@@ -56,18 +56,15 @@ final class ScrubOfOpenSegmentTest {
         return CommandLineResult.onStore(home, "data", command, arguments);
     }
 
-    private static void append(RealServer server, int number) {
-        server.appendUnchecked("order", KEY, "Changed", "event " + number + ".".repeat(1_000));
-    }
-
     private static void fill(RealServer server) {
         for (int i = 0; i < EVENTS; i++) {
-            append(server, i);
+            server.appendUnchecked("order", KEY, "Changed", "event " + i + ".".repeat(1_000));
         }
     }
 
-    private static void scrub(LocalNode node, Duration interval) {
-        node.startScrub(new ScrubOptions(Duration.ZERO, 1L << 30, interval, Duration.ZERO));
+    private static void scrub(LocalNode node) {
+        node.startScrub(
+                new ScrubOptions(Duration.ZERO, 1L << 30, Duration.ofHours(1), Duration.ZERO));
         while (node.scrubStatus().passes() == 0) {
             PollingSupport.pause();
         }
@@ -85,7 +82,7 @@ final class ScrubOfOpenSegmentTest {
 
     private void corruptAndScrub(RealServer server, Corruption corruption) throws IOException {
         corrupt(corruption);
-        scrub(server.node(), Duration.ofHours(1));
+        scrub(server.node());
         assertThat(server.node().failureOf(PARTITION)).isNotNull();
         assertThat(server.node().failureOf(1 - PARTITION)).isNull();
     }
@@ -126,7 +123,7 @@ final class ScrubOfOpenSegmentTest {
         try (RealServer server = start()) {
             assertThat(server.node().failureOf(PARTITION)).isNull();
             assertThat(server.node().reader().watermark(PARTITION)).isGreaterThanOrEqualTo(EVENTS);
-            scrub(server.node(), Duration.ofHours(1));
+            scrub(server.node());
             assertThat(server.node().scrubStatus().findings()).isZero();
         }
     }
@@ -139,19 +136,6 @@ final class ScrubOfOpenSegmentTest {
             corrupt(Corruption.OLD_EVENT);
 
             assertThat(run("scrub").out()).contains("lost: partition " + PARTITION);
-        }
-    }
-
-    @Test
-    void appendsAndRolloversDuringPasses_areNoFindings() throws IOException {
-        try (RealServer server = start()) {
-            LocalNode node = server.node();
-            scrub(node, Duration.ofMillis(1));
-            for (int i = 0; i < 400 || node.scrubStatus().passes() < 10; i++) {
-                append(server, i);
-                assertThat(node.scrubStatus().lastFinding()).isEmpty();
-            }
-            assertThat(node.status().buckets().getFirst().segments()).isGreaterThan(3);
         }
     }
 }
