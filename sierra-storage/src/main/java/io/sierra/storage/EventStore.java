@@ -385,7 +385,6 @@ public final class EventStore implements AutoCloseable {
         List<FutureTask<Bucket>> recoveries = new ArrayList<>();
         for (int id = 0; id < count; id++) {
             int bucketId = id;
-            BucketFiles ofBucket = found.isMissing(id) ? files.ofMissingBucket(id) : files;
             RandomGenerator random =
                     RandomGeneratorFactory.of("L64X128MixRandom").create(seed + bucketId);
             recoveries.add(
@@ -393,14 +392,15 @@ public final class EventStore implements AutoCloseable {
                             BucketRecovery.recover(
                                     bucketId,
                                     partitioning,
-                                    ofBucket,
+                                    files,
                                     indexOptions,
                                     options.cacheBytes() / count,
                                     random,
                                     quorum,
                                     new DamageForwarder(),
                                     tombstones,
-                                    bulkWrites)));
+                                    bulkWrites,
+                                    found::isMissing)));
         }
         background.runAll(recoveries);
         addRecovered(recoveries);

@@ -39,8 +39,8 @@ final class AccessSettingsTest {
         makeStore();
         Path meta = host.working.resolve("data/meta.json");
         String old = "\"store_id\" : \"8c0e4df2-4f0c-4ba4-a0a5-8a7d3dc2f6a4\"";
-        Files.writeString(
-                meta, Files.readString(meta).replaceAll("\"store_id\" : \"[^\"]*\"", old));
+        String withoutChecksum = Files.readString(meta).strip();
+        Files.writeString(meta, withoutChecksum.replaceAll("\"store_id\" : \"[^\"]*\"", old));
 
         assertThat(host.settings().access().isProtected()).isFalse();
         Path cloneId = Files.createFile(meta.resolveSibling("clone-id"));

@@ -1,7 +1,5 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.protocol.internal.Internal;
-import io.sierra.storage.bucket.internal.MissingBucketDevice;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MappingCache;
@@ -46,13 +44,6 @@ public record BucketFiles(
         FeatureGate features,
         RandomGenerator secrets,
         long eraseDelayMillis) {
-    private static final int MISSING_BUCKET_MAPPINGS = 16;
-
-    /** Returns the files with which a missing bucket opens offline. */
-    @Internal
-    public BucketFiles ofMissingBucket(int bucketId) {
-        return on(new MissingBucketDevice(device, bucketId), MISSING_BUCKET_MAPPINGS);
-    }
 
     /** Returns the same settings for the files on another device. */
     BucketFiles on(Device other, int maxMappings) {

@@ -3,6 +3,7 @@ package io.sierra.storage.bucket;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.bucket.internal.BucketSwap;
+import io.sierra.storage.bucket.internal.MissingBucketDevice;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.IndexRecovery;
 import io.sierra.storage.index.OpenIndex;
@@ -25,6 +26,8 @@ import java.util.random.RandomGenerator;
  * <p>docs/reference/recovery.md lists what recovery can find and how it handles each case.
  */
 public final class BucketRecovery {
+    private static final int MISSING_BUCKET_MAPPINGS = 16;
+
     private final int bucketId;
     private final Partitioning partitioning;
     private final BucketFiles files;
@@ -103,10 +106,17 @@ public final class BucketRecovery {
                         files.device(),
                         files.segmentSizeBytes(),
                         /* segments= */ () -> 0,
-                        files.clock()));
+                        files.clock()),
+                /* missing= */ _ -> false);
     }
 
-    /** Also takes the budget and the gate that the store's buckets share. */
+    /** Distinguishes a bucket that has been lost from a bucket that is not yet created. */
+    @Internal
+    public interface MissingBuckets {
+        boolean contains(int bucketId) throws IOException;
+    }
+
+    /** Also takes what the store's buckets share, and opens a missing bucket offline. */
     @Internal
     public static Bucket recover(
             int bucketId,
@@ -118,7 +128,8 @@ public final class BucketRecovery {
             Quorum quorum,
             DamageListener damageListener,
             TombstoneBudget tombstones,
-            BulkWriteGate bulkWrites)
+            BulkWriteGate bulkWrites,
+            MissingBuckets missing)
             throws IOException {
         BucketRecovery recovery =
                 new BucketRecovery(
@@ -127,7 +138,11 @@ public final class BucketRecovery {
         RecoveredBucket recovered;
         try {
             swap.complete();
-            swap.cleanUp();
+            if (missing.contains(bucketId)) {
+                recovery = recovery.ofMissingBucket();
+            } else {
+                swap.cleanUp();
+            }
             recovered = recovery.recover(indexOptions, tombstones, bulkWrites);
         } catch (RuntimeException e) {
             return new Bucket(bucketId, recovery.logs, recovery.notes, e, indexOptions);
@@ -138,6 +153,14 @@ public final class BucketRecovery {
             recovered.close();
             throw e;
         }
+    }
+
+    private BucketRecovery ofMissingBucket() throws IOException {
+        BucketFiles temporary =
+                files.on(
+                        new MissingBucketDevice(files.device(), bucketId), MISSING_BUCKET_MAPPINGS);
+        return new BucketRecovery(
+                bucketId, partitioning, temporary, cacheBytes, random, quorum, damageListener);
     }
 
     RecoveredBucket recover(
