@@ -88,6 +88,15 @@ final class MissingBucketTest {
     }
 
     @Test
+    void lostSegmentsDuringARemovalOfPartitions_areNotReplacedByTheUnfinishedCopy()
+            throws IOException {
+        disk.rename(BUCKET + "/segments", BUCKET + "/segments.staged");
+
+        assertOnlyBucketIsOffline(disk, LOSS);
+        assertThat(disk.list(BUCKET + "/segments.staged")).hasSize(6);
+    }
+
+    @Test
     void lostDirectoryOfAllBuckets_takesAllPartitionsOffline() throws IOException {
         BucketSwap.deleteTree(disk, "buckets");
 

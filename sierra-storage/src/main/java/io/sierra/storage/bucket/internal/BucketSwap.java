@@ -41,7 +41,9 @@ public record BucketSwap(Device device, int bucketId) {
 
     /** Returns true if the swap is committed but not complete, so the bucket has no segments. */
     public boolean isIncomplete() throws IOException {
-        return device.exists(pathOf(SEGMENTS + STAGED)) && !device.exists(pathOf(SEGMENTS));
+        return device.exists(pathOf(SEGMENTS + STAGED))
+                && !device.exists(pathOf(SEGMENTS))
+                && device.exists(pathOf(SEGMENTS + OBSOLETE)); // or the segments have been lost
     }
 
     /** Completes the swap if it is committed. */
