@@ -1,23 +1,37 @@
 package io.sierra.storage.backup;
 
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.backup.internal.EntrySearch;
 import io.sierra.storage.backup.internal.targets.Sha256;
 import io.sierra.storage.check.LogEnd;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.log.LogFollower;
+import io.sierra.storage.log.LogWalk;
+import io.sierra.storage.log.UnconfirmedEntry;
+import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameWalk;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
- * Checks that a data directory continues the newest backup in a target. Frames keep their offsets
- * and digests through compaction and restore, and each digest covers all earlier entries of its
- * partition. So comparing the last segment of each bucket in the backup is sufficient.
+ * Checks that a data directory continues the newest backup in a target. Each digest covers all
+ * earlier entries of its partition, so comparing the last segment of each bucket in the backup is
+ * sufficient.
+ *
+ * <pre>
+ * at the offset of a backed-up transaction   the partition's log in the store must contain
+ * the store has the same digest              nothing more
+ * compaction or healing wrote either frame   the backup's last committed entry
+ * the store has anything else                that transaction
+ * </pre>
  */
 record HistoryCheck(StoreFiles store, BackupTarget target, ReusableCopies reusable) {
 
@@ -49,7 +63,8 @@ record HistoryCheck(StoreFiles store, BackupTarget target, ReusableCopies reusab
             return false;
         }
         if (reusable.contains(copy)) {
-            compareFrames(file, copy);
+            EntrySearch search = new EntrySearch(store, unmatchedEntries(file, copy));
+            require(search.findsAllIn(files.subList(number, files.size())), copy);
             return true;
         }
         if (BackupSnapshotPosition.rewriteMarker(store, file) != 0
@@ -62,37 +77,93 @@ record HistoryCheck(StoreFiles store, BackupTarget target, ReusableCopies reusab
         return true;
     }
 
-    private void compareFrames(SegmentFile file, SegmentCopy copy) throws IOException {
+    /**
+     * Compares the frames at equal offsets, and returns the entries that the store must have
+     * elsewhere. Stops at the store's first corrupt or lost range.
+     */
+    private Map<Integer, EntrySearch.Entry> unmatchedEntries(SegmentFile file, SegmentCopy copy)
+            throws IOException {
+        Map<Integer, EntrySearch.Entry> unmatched = new HashMap<>();
+        Map<Integer, LogFollower<UnconfirmedEntry>> logs = new HashMap<>();
+        LogWalk walk = new LogWalk(List.of(), new LogWalk.Listener() {});
+        for (int id : store.partitionIds(copy.bucketId())) {
+            walk.followInto(logs.computeIfAbsent(id, LogFollower::new));
+        }
+        Set<Integer> rewritten = new HashSet<>();
         try (FrameWalk backedUp = target.walk(copy, file.id());
                 FrameWalk stored = store.walk(file, _ -> {})) {
-            long storedEnd = 0;
+            FrameReader expected = backedUp.frame();
+            FrameReader found = stored.frame();
+            boolean hasFrame = stored.next();
             while (backedUp.nextValid()) {
-                FrameReader expected = backedUp.frame();
-                if (!expected.kind().hasEvents() && expected.kind() != FrameKind.CHECKPOINT) {
+                while (hasFrame
+                        && !isLoss(stored)
+                        && stored.fileOffset() <= expected.fileOffset()) {
+                    hasFrame = stored.next();
+                }
+                if (hasFrame && isLoss(stored)) {
+                    break;
+                }
+                walk.follow(expected);
+                if (expected.kind() == FrameKind.CHECKPOINT) {
+                    require(hasFrame && startsAlike(expected, found), copy);
+                }
+                if (!expected.kind().hasEvents() || (hasFrame && isSame(expected, found))) {
                     continue;
                 }
-                while (storedEnd <= expected.fileOffset()) {
-                    require(stored.next(), copy);
-                    if (stored.damage() != null || stored.frame().kind() == FrameKind.LOST) {
-                        return;
-                    }
-                    storedEnd = stored.fileOffset();
+                if (isHealed(expected) || (hasFrame && isRewritten(found))) {
+                    rewritten.add(expected.partitionId());
+                } else {
+                    unmatched.put(
+                            expected.partitionId(),
+                            new EntrySearch.Entry(
+                                    expected.logIndex(),
+                                    expected.digest(),
+                                    /* mayBeAbsent= */ false));
                 }
-                require(matches(expected, stored.frame()), copy);
             }
         }
+        logs.keySet().retainAll(rewritten);
+        for (LogFollower<UnconfirmedEntry> log : logs.values()) {
+            // A rewrite drops the uncommitted entries that a leader has replaced.
+            Position end = log.confirmedPosition(/* damaged= */ false);
+            if (end.lastLogIndex() > 0) {
+                unmatched.putIfAbsent(
+                        end.partitionId(),
+                        new EntrySearch.Entry(
+                                end.lastLogIndex(), end.digest(), /* mayBeAbsent= */ true));
+            }
+        }
+        return unmatched;
     }
 
-    private static boolean matches(FrameReader expected, FrameReader found) {
-        if (expected.kind() == FrameKind.CHECKPOINT && found.kind() == FrameKind.CHECKPOINT) {
-            // A cluster node removes the partitions that have moved to other nodes.
-            Map<Integer, Integer> digests = digestsIn(found);
-            digests.keySet().retainAll(digestsIn(expected).keySet());
-            return digestsIn(expected).entrySet().containsAll(digests.entrySet());
+    private static boolean isLoss(FrameWalk frames) {
+        return frames.damage() != null || frames.frame().kind() == FrameKind.LOST;
+    }
+
+    private static boolean isSame(FrameReader expected, FrameReader found) {
+        return found.kind().hasEvents() && found.digest() == expected.digest();
+    }
+
+    private static boolean isRewritten(FrameReader frame) {
+        return frame.kind() == FrameKind.GONE
+                || frame.kind() == FrameKind.FILLER
+                || isHealed(frame);
+    }
+
+    /** Healing writes a durable end of 0. An append records at least the checkpoint's end. */
+    private static boolean isHealed(FrameReader frame) {
+        return frame.durableEnd() == 0;
+    }
+
+    private static boolean startsAlike(FrameReader expected, FrameReader found) {
+        if (found.kind() != FrameKind.CHECKPOINT) {
+            return found.kind() == FrameKind.FILLER;
         }
-        return found.kind().hasEvents()
-                ? found.digest() == expected.digest()
-                : found.kind() == FrameKind.GONE || found.kind() == FrameKind.FILLER;
+        // A cluster node removes the partitions that have moved to other nodes.
+        Map<Integer, Integer> digests = digestsIn(found);
+        digests.keySet().retainAll(digestsIn(expected).keySet());
+        return digestsIn(expected).entrySet().containsAll(digests.entrySet());
     }
 
     private static Map<Integer, Integer> digestsIn(FrameReader checkpoint) {

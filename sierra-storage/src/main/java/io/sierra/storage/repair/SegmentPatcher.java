@@ -4,6 +4,7 @@ import io.sierra.storage.Features;
 import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.BackupTarget;
+import io.sierra.storage.backup.internal.EntrySearch;
 import io.sierra.storage.check.Finding.Loss;
 import io.sierra.storage.check.LogEnd;
 import io.sierra.storage.check.SegmentFile;
@@ -12,6 +13,7 @@ import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.internal.CloneId;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.log.LogWalk;
 import io.sierra.storage.repair.RepairPlan.SegmentRepair;
 import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.DamagedRange;
@@ -56,6 +58,9 @@ import org.jspecify.annotations.Nullable;
  * CompactedSegmentMerger}. A copy that lacks expired events is used only if the store has
  * everything in that backup, including the tombstones; otherwise those events may still be live
  * here.
+ *
+ * <p>Healing moves a replica's entries within their segment. If these rules leave a replica's logs
+ * incomplete, {@link SegmentRebuilder} tries the copies regardless of their offsets.
  */
 final class SegmentPatcher {
 
@@ -64,25 +69,29 @@ final class SegmentPatcher {
     private final Optional<BackupTarget> backups;
     private final List<BackupManifest> newestFirst;
     private final LongConsumer bytesRead;
-    private final Consumer<String> problems;
+    private final Consumer<String> onProblem;
+
+    /** Why copies of the current segment were not used. */
+    private final List<String> problems = new ArrayList<>();
+
     private final Map<Integer, AcceptedLossIndex> acceptedLossesByBucket = new HashMap<>();
 
-    /** Creates a patcher over {@code view}; unusable backups are reported to {@code problems}. */
+    /** Creates a patcher over {@code view}; unusable backups are reported to {@code onProblem}. */
     SegmentPatcher(
             StoreFiles store,
             StoreFiles view,
             Optional<BackupTarget> backups,
             LongConsumer bytesRead,
-            Consumer<String> problems)
+            Consumer<String> onProblem)
             throws IOException {
         this.store = store;
         this.view = view;
         this.backups = backups;
         this.bytesRead = bytesRead;
-        this.problems = problems;
+        this.onProblem = onProblem;
         if (backups.isPresent()) {
             BackupTarget.Contents contents = backups.get().contents();
-            contents.problems().forEach(problems);
+            contents.problems().forEach(onProblem);
             // The segments of another store, or of a network backup, have other offsets and
             // checksums.
             boolean isSameClone = CloneId.matches(store.device(), backups.get().device());
@@ -92,7 +101,7 @@ final class SegmentPatcher {
                                     isSameClone && backup.storeId().equals(store.meta().storeId()))
                             .toList();
             if (newestFirst.size() < contents.readable().size()) {
-                problems.accept(
+                onProblem.accept(
                         "the backups are not used: they were made with --address, or of another"
                                 + " store");
             }
@@ -120,7 +129,78 @@ final class SegmentPatcher {
                 !corrupt.isEmpty() && mayBeRewritten(segment)
                         ? replaceFrames(segment, corrupt)
                         : List.of();
-        return patches.isEmpty() ? patch(segment, corrupt, LogEnd.of(0, List.of())) : patches;
+        if (patches.isEmpty()) {
+            patches = patch(segment, corrupt, LogEnd.of(0, List.of()));
+        }
+        if (!corrupt.isEmpty() && mayBeHealed(segment)) {
+            patches = rebuildUnlessComplete(segment, patches);
+        }
+        reportProblems();
+        return patches;
+    }
+
+    private void reportProblems() {
+        problems.forEach(onProblem);
+        problems.clear();
+    }
+
+    private boolean mayBeHealed(SegmentFile segment) {
+        return view.meta().features().contains(Features.REPLICAS)
+                && segment.hasFrames()
+                && segment.dataEnd() != SegmentFile.UNKNOWN_END;
+    }
+
+    /** Returns the given patches, unless only a rebuild from some copy completes the logs. */
+    private List<SegmentPatch> rebuildUnlessComplete(
+            SegmentFile segment, List<SegmentPatch> patches) throws IOException {
+        List<SegmentCopy> copies = copiesOf(segment.id());
+        List<Position> next = nextCheckpoint(segment);
+        SegmentRebuilder rebuilder = new SegmentRebuilder(store, segment, next);
+        if (copies.isEmpty() || next.isEmpty() || rebuilder.completesLogs(patches)) {
+            return patches;
+        }
+        for (SegmentCopy copy : copies) {
+            try {
+                List<SegmentPatch> rebuilt = rebuild(segment, copy, rebuilder);
+                if (!rebuilt.isEmpty() && rebuilder.completesLogs(rebuilt)) {
+                    problems.clear();
+                    return rebuilt;
+                }
+            } catch (UnreachableException e) {
+                throw e; // an outage must not look like a loss
+            } catch (IOException e) {
+                problems.add(String.valueOf(e.getMessage()));
+            }
+        }
+        return patches;
+    }
+
+    private List<SegmentPatch> rebuild(
+            SegmentFile segment, SegmentCopy copy, SegmentRebuilder rebuilder) throws IOException {
+        BackupTarget target = backups.orElseThrow();
+        BackupCopyScan contents =
+                contentsOf(copy, segment, List.of(new ByteRange(0, copy.lengthBytes())));
+        if (!hasSameAcceptedLosses(segment, contents)) {
+            return List.of();
+        }
+        SegmentPatch start =
+                new SegmentPatch(
+                        headerOf(segment) == null ? 0 : SegmentHeader.LENGTH_BYTES,
+                        copy.lengthBytes(),
+                        SegmentPatch.bytesOf(target, copy),
+                        new SegmentPatch.Source.Copy(target.describe(copy)),
+                        contents.events(),
+                        List.of());
+        return rebuilder.rebuild(start, target.walk(copy, segment.id()));
+    }
+
+    private boolean hasSameAcceptedLosses(SegmentFile segment, BackupCopyScan copy)
+            throws IOException {
+        SegmentHeader own = headerOf(segment);
+        long lossNanos = Objects.requireNonNull(copy.header).lossAcceptedNanos();
+        return own == null
+                ? lossNanos == 0 && acceptedLossesIn(segment.id().bucketId()).isEmpty()
+                : own.lossAcceptedNanos() == lossNanos;
     }
 
     /** Returns true if the segment may have different GONE frames than its copies. */
@@ -147,7 +227,7 @@ final class SegmentPatcher {
             } catch (UnreachableException e) {
                 throw e; // an outage must not look like a loss
             } catch (IOException e) {
-                problems.accept(String.valueOf(e.getMessage()));
+                problems.add(String.valueOf(e.getMessage()));
             }
         }
         return List.of();
@@ -159,10 +239,7 @@ final class SegmentPatcher {
         SegmentId id = segment.id();
         BackupCopyScan contents = contentsOf(copy, segment, corrupt);
         SegmentHeader own = headerOf(segment);
-        long lossNanos = Objects.requireNonNull(contents.header).lossAcceptedNanos();
-        if (own == null
-                ? lossNanos != 0 || !acceptedLossesIn(id.bucketId()).isEmpty()
-                : own.lossAcceptedNanos() != lossNanos) {
+        if (!hasSameAcceptedLosses(segment, contents)) {
             return List.of(); // accepted losses must be handled range by range
         }
         long end =
@@ -250,7 +327,8 @@ final class SegmentPatcher {
                                                 backups.orElseThrow().walk(last, own.id()),
                                                 last.lengthBytes(),
                                                 /* end= */ 0)
-                                        .agrees(/* isCopyRewritten= */ false))) {
+                                        .agrees(/* isCopyRewritten= */ false))
+                        || (mayBeHealed(own) && hasLogEndsOf(last, segments))) {
                     return true;
                 }
             }
@@ -258,17 +336,40 @@ final class SegmentPatcher {
         return false;
     }
 
+    /** Returns true if the segments have the copy's last entry of each partition, at any offset. */
+    private boolean hasLogEndsOf(SegmentCopy copy, List<SegmentFile> segments) throws IOException {
+        List<SegmentFile> fromCopy = segments.subList(copy.segmentNumber(), segments.size());
+        LogWalk walk = new LogWalk(view.partitionIds(copy.bucketId()), new LogWalk.Listener() {});
+        try (FrameWalk frames = backups.orElseThrow().walk(copy, fromCopy.getFirst().id())) {
+            walk.read(frames);
+        }
+        Map<Integer, EntrySearch.Entry> ends = new HashMap<>();
+        for (Position end : walk.positions()) {
+            if (!walk.isWhole(end.partitionId())) {
+                return false;
+            }
+            ends.put(
+                    end.partitionId(),
+                    new EntrySearch.Entry(
+                            end.lastLogIndex(), end.digest(), /* mayBeAbsent= */ false));
+        }
+        return !ends.isEmpty() && new EntrySearch(view, ends).findsAllIn(fromCopy);
+    }
+
     /** Returns the last segment that the backups have of a missing bucket. */
     Optional<SegmentRepair> patchMissingBucket(int bucketId) throws IOException {
         return backups.isEmpty()
                 ? Optional.empty()
-                : new MissingBucketPatcher(view, backups.get(), newestFirst, problems)
+                : new MissingBucketPatcher(view, backups.get(), newestFirst, onProblem)
                         .restoreLastSegment(bucketId);
     }
 
     /** Returns patches for an entirely lost newest segment, which starts at {@code before}. */
     List<SegmentPatch> patchNewest(SegmentFile segment, LogEnd before) throws IOException {
-        return patch(segment, List.of(new ByteRange(0, ByteRange.UNKNOWN_END)), before);
+        List<SegmentPatch> patches =
+                patch(segment, List.of(new ByteRange(0, ByteRange.UNKNOWN_END)), before);
+        reportProblems();
+        return patches;
     }
 
     private List<SegmentPatch> patch(SegmentFile segment, List<ByteRange> corrupt, LogEnd before)
@@ -302,8 +403,7 @@ final class SegmentPatcher {
                 patches.add(fillers.patch(/* zerosEnd= */ 0, SegmentPatch.Source.Generated.MARK));
             }
             if (!found.isEndKnown()) {
-                problems.accept(
-                        SegmentPatch.describeUnknownEnd(backups.orElseThrow(), found.copy()));
+                problems.add(SegmentPatch.describeUnknownEnd(backups.orElseThrow(), found.copy()));
                 patches.addAll(
                         SegmentPatch.unknownEnd(
                                 segment.id(), found.patch().end(), segment.lengthBytes()));
@@ -339,7 +439,7 @@ final class SegmentPatcher {
                                     copy.lengthBytes(),
                                     /* isOlder= */ false)
                             .isSameLog) {
-                problems.accept(
+                problems.add(
                         "%s and %s contain different logs after offset %d; neither is used, because either could belong to this store"
                                 .formatted(
                                         target.describe(longer),
@@ -440,7 +540,7 @@ final class SegmentPatcher {
                 ByteRange range = part.range;
                 long end = range.hasEnd() ? range.end() : copy.lengthBytes();
                 if (usableEnd < end && end <= copy.lengthBytes()) {
-                    problems.accept(
+                    problems.add(
                             "%s predates an accepted data loss, and its events at offset %d cannot be verified to belong to this store"
                                     .formatted(target.describe(copy), range.start()));
                 } else if (range.start() < end && end <= usableEnd) {
@@ -466,7 +566,7 @@ final class SegmentPatcher {
         } catch (UnreachableException e) {
             throw e;
         } catch (IOException e) {
-            problems.accept(String.valueOf(e.getMessage()));
+            problems.add(String.valueOf(e.getMessage()));
             return List.of();
         }
     }

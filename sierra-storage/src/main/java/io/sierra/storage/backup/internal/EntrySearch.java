@@ -1,0 +1,104 @@
+package io.sierra.storage.backup.internal;
+
+import io.sierra.storage.Features;
+import io.sierra.storage.check.SegmentFile;
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.segment.FrameKind;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameWalk;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Searches a bucket for one entry of each partition, at any offset. A digest covers all earlier
+ * entries of its partition, so a store that has an entry has the whole log up to that entry.
+ */
+public final class EntrySearch {
+    /**
+     * An entry to search for.
+     *
+     * @param mayBeAbsent true if expiry, corruption or the removal of the partition is accepted as
+     *     the reason why the store cannot show the entry
+     */
+    public record Entry(long logIndex, int digest, boolean mayBeAbsent) {}
+
+    private final StoreFiles store;
+    private final Map<Integer, Entry> wanted;
+    private final Set<Integer> seenPartitions = new HashSet<>();
+
+    public EntrySearch(StoreFiles store, Map<Integer, Entry> byPartition) {
+        this.store = store;
+        this.wanted = new HashMap<>(byPartition);
+    }
+
+    /** Returns true if the segments account for all entries. Reads no further than necessary. */
+    public boolean findsAllIn(List<SegmentFile> segments) throws IOException {
+        for (SegmentFile segment : segments) {
+            if (wanted.isEmpty()) {
+                break;
+            }
+            if (segment.hasFrames()) {
+                search(segment);
+            } else if (segment.kind() == SegmentFile.Kind.MISSING) {
+                onCorruption();
+            }
+            if (store.meta().features().contains(Features.REPLICAS)) {
+                // A cluster node removes the partitions that have moved to other nodes.
+                wanted.entrySet()
+                        .removeIf(entry ->
+                                entry.getValue().mayBeAbsent()
+                                        && !seenPartitions.contains(entry.getKey()));
+            }
+        }
+        return wanted.isEmpty();
+    }
+
+    private void search(SegmentFile segment) throws IOException {
+        try (FrameWalk frames = store.walk(segment, _ -> {})) {
+            FrameReader frame = frames.frame();
+            while (!wanted.isEmpty() && frames.next()) {
+                if (frames.damage() != null) {
+                    onCorruption();
+                } else if (frame.kind() == FrameKind.CHECKPOINT) {
+                    frame.checkpoint()
+                            .forEach(end ->
+                                    onDigest(end.partitionId(), end.lastLogIndex(), end.digest()));
+                } else if (frame.kind().isLogEntry()) {
+                    onEntry(frame);
+                }
+            }
+        }
+    }
+
+    private void onCorruption() {
+        wanted.values().removeIf(Entry::mayBeAbsent);
+    }
+
+    private void onEntry(FrameReader frame) {
+        int partitionId = frame.partitionId();
+        Entry entry = wanted.get(partitionId);
+        if (entry == null) {
+            return;
+        }
+        // An expired run keeps only the digest of its last entry.
+        boolean isInsideRun =
+                frame.logIndex() <= entry.logIndex() && entry.logIndex() < frame.lastLogIndex();
+        if (entry.mayBeAbsent() && (isInsideRun || frame.kind() == FrameKind.LOST)) {
+            wanted.remove(partitionId);
+        } else {
+            onDigest(partitionId, frame.lastLogIndex(), frame.digest());
+        }
+    }
+
+    private void onDigest(int partitionId, long logIndex, int digest) {
+        seenPartitions.add(partitionId);
+        Entry entry = wanted.get(partitionId);
+        if (entry != null && entry.logIndex() == logIndex && entry.digest() == digest) {
+            wanted.remove(partitionId);
+        }
+    }
+}
