@@ -3,12 +3,13 @@ package io.sierra.server.cli.store;
 import io.sierra.storage.WrongSettingException;
 import java.io.IOException;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.http.urlconnection.ProxyConfiguration;
 import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
 import software.amazon.awssdk.retries.api.RetryStrategy;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -22,13 +23,20 @@ final class S3Clients {
     /** Ends a stalled upload; the socket's timeout covers only reads. */
     private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(3);
 
+    /**
+     * A larger upload waits for the store's consent. MinIO closes the connection of a rejected
+     * upload that has more than 256 KB left, and the error would be lost.
+     */
+    private static final long EXPECT_CONTINUE_BYTES = 128 << 10;
+
     private S3Clients() {}
 
     /**
      * Returns a builder with the endpoint, region and credentials of the SDK's standard sources.
      */
     static S3ClientBuilder fromEnvironment() throws IOException {
-        S3ClientBuilder builder = S3Client.builder();
+        S3ClientBuilder builder =
+                builder(System.getenv(S3Trust.VARIABLE), ProxyConfiguration.builder().build());
         try {
             builder.region(new DefaultAwsRegionProviderChain().getRegion());
         } catch (SdkException e) {
@@ -45,13 +53,20 @@ final class S3Clients {
         return builder;
     }
 
+    /** Returns a builder that trusts the authorities in {@code caBundle}, or else those of Java. */
+    static S3ClientBuilder builder(@Nullable String caBundle, ProxyConfiguration proxy)
+            throws IOException {
+        return S3Client.builder()
+                .httpClientBuilder(new S3HttpClient.Factory(S3Trust.of(caBundle), proxy));
+    }
+
     static S3Client build(S3ClientBuilder builder) throws IOException {
         RetryStrategy retries =
                 AwsRetryStrategy.standardRetryStrategy().toBuilder()
                         .maxAttempts(MAX_ATTEMPTS)
                         .retryOnException(S3Clients::isWriteConflict)
                         .build();
-        builder.httpClientBuilder(UrlConnectionHttpClient.builder())
+        builder.serviceConfiguration(s3 -> s3.expectContinueThresholdInBytes(EXPECT_CONTINUE_BYTES))
                 // Many compatible servers lack the newer checksums. Uploads carry Content-MD5.
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)

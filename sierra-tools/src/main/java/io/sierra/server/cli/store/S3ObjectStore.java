@@ -42,9 +42,17 @@ final class S3ObjectStore implements ObjectStore {
 
     private static final String UNSORTED =
             ": a backup needs sorted listings with start-after; use a general purpose bucket";
+    private static final String NO_CONDITIONAL_WRITES =
+            "; the object store does not support conditional writes (If-None-Match), which a backup"
+                + " needs: upgrade the object store, or back up to another provider or a directory";
+    private static final Pattern UNSUPPORTED =
+            Pattern.compile(
+                    "(?i)if-none-match|conditional|not ?(implemented|supported)|unsupported");
     private static final int MAX_KEYS_PER_PAGE = 1000;
+    private static final int BAD_REQUEST = 400;
     private static final int PRECONDITION_FAILED = 412;
     private static final int RANGE_NOT_SATISFIABLE = 416;
+    private static final int NOT_IMPLEMENTED = 501;
     private static final Pattern URL = Pattern.compile("(?i)s3://([\\w.-]+)(?:/+(.*?))?/*");
 
     private final S3Client client;
@@ -106,8 +114,17 @@ final class S3ObjectStore implements ObjectStore {
             return true;
         } catch (SdkException e) {
             if (status(e) == PRECONDITION_FAILED) return false;
-            throw failure("write", key, e);
+            IOException failure = failure("write", key, e);
+            if (!lacksConditionalWrites(e)) throw failure;
+            throw new IOException(failure.getMessage() + NO_CONDITIONAL_WRITES, e);
         }
+    }
+
+    private static boolean lacksConditionalWrites(SdkException failure) {
+        return failure instanceof S3Exception rejection
+                && (status(failure) == NOT_IMPLEMENTED
+                        || (status(failure) == BAD_REQUEST
+                                && UNSUPPORTED.matcher(reasonOf(rejection)).find()));
     }
 
     @Override
@@ -286,24 +303,30 @@ final class S3ObjectStore implements ObjectStore {
                 switch (cause) {
                     case NoSuchBucketException _ -> "the bucket " + bucket + " does not exist";
                     case S3Exception rejection -> reasonOf(rejection);
-                    default ->
-                            "no reply from "
-                                    + client.serviceClientConfiguration()
-                                            .endpointOverride()
-                                            .map(Object::toString)
-                                            .orElse("Amazon S3")
-                                    + ": "
-                                    + cause.rawMessage();
+                    case SdkException _ when S3Trust.isRejection(cause) ->
+                            "the certificate of %s is not trusted: %s; for a private certificate authority, set %s to its PEM file"
+                                    .formatted(endpoint(), cause.rawMessage(), S3Trust.VARIABLE);
+                    default -> "no reply from " + endpoint() + ": " + cause.rawMessage();
                 };
         String message =
                 "cannot %s %s: %s".formatted(verb, describe(key), reason.replaceAll("\\s+", " "));
         int status = status(cause);
         boolean isOutage =
-                status == 0 || status == 408 || status == 429 || (status >= 500 && status != 501);
+                (status == 0 && !S3Trust.isRejection(cause))
+                        || status == 408
+                        || status == 429
+                        || (status >= 500 && status != NOT_IMPLEMENTED);
         IOException failure =
                 isOutage ? new UnreachableException(message) : new IOException(message);
         failure.initCause(cause);
         return failure;
+    }
+
+    private String endpoint() {
+        return client.serviceClientConfiguration()
+                .endpointOverride()
+                .map(Object::toString)
+                .orElse("Amazon S3");
     }
 
     private static String reasonOf(S3Exception rejection) {

@@ -49,7 +49,7 @@ class S3ObjectStoreTest extends ObjectStoreContract {
     }
 
     @Test
-    void wrongCredentials_giveOneLine() {
+    void wrongCredentials_giveOneLine() throws IOException {
         var builder =
                 server.clientBuilder()
                         .credentialsProvider(() -> AwsBasicCredentials.create("wrong", "wrong"));

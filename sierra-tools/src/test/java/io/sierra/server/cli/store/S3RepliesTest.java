@@ -105,6 +105,19 @@ class S3RepliesTest {
     }
 
     @Test
+    void storeWithoutConditionalWrites_isExplained() {
+        error(501, "NotImplemented");
+        assertThatThrownBy(() -> store.create("a", new byte[1]))
+                .hasMessageContainingAll("NotImplemented", "does not support conditional writes");
+        error(400, "UnsupportedHeader");
+        assertThatThrownBy(() -> store.create("a", new byte[1]))
+                .hasMessageContaining("does not support conditional writes");
+        error(400, "BadDigest");
+        assertThatThrownBy(() -> store.create("a", new byte[1]))
+                .hasMessageNotContaining("conditional");
+    }
+
+    @Test
     void unsortedListings_areRejected() {
         page(object("shop/log/2") + object("shop/log/1"));
         assertThatThrownBy(() -> store.list("log", "", 5)).hasMessageContaining("out of order");

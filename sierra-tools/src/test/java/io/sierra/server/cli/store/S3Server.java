@@ -12,9 +12,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.urlconnection.ProxyConfiguration;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
@@ -22,6 +24,12 @@ import software.amazon.awssdk.services.s3.S3ClientBuilder;
 /** SeaweedFS on the loopback interface, with static credentials and the bucket {@link #BUCKET}. */
 public final class S3Server implements AutoCloseable {
     public static final String BUCKET = "backups";
+
+    static final ProxyConfiguration NO_PROXY =
+            ProxyConfiguration.builder()
+                    .useSystemPropertyValues(false)
+                    .useEnvironmentVariablesValues(false)
+                    .build();
 
     private final int firstPort = TestPorts.forNodes(SeaweedFsProcess.PORTS);
     private final SeaweedFsProcess process;
@@ -54,13 +62,19 @@ public final class S3Server implements AutoCloseable {
         return S3ObjectStore.open(url(prefix), clientBuilder());
     }
 
-    S3ClientBuilder clientBuilder() {
+    S3ClientBuilder clientBuilder() throws IOException {
         return clientBuilder(firstPort);
     }
 
-    static S3ClientBuilder clientBuilder(int port) {
-        return S3Client.builder()
-                .endpointOverride(URI.create("http://127.0.0.1:" + port))
+    static S3ClientBuilder clientBuilder(int port) throws IOException {
+        return clientBuilder("http://127.0.0.1:" + port, /* caBundle= */ null, NO_PROXY);
+    }
+
+    static S3ClientBuilder clientBuilder(
+            String endpoint, @Nullable String caBundle, ProxyConfiguration proxy)
+            throws IOException {
+        return S3Clients.builder(caBundle, proxy)
+                .endpointOverride(URI.create(endpoint))
                 .region(Region.US_EAST_1)
                 .credentialsProvider(
                         StaticCredentialsProvider.create(
