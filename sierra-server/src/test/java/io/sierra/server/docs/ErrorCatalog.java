@@ -226,7 +226,8 @@ final class ErrorCatalog {
                     new Example(
                             new Failure.TransactionTooLarge(300 * MB, 256 * MB),
                             "The events of one append must fit into one segment"
-                                    + " (`segment.size_bytes`). Split the append."),
+                                    + " (`segment.size_bytes`), or in a cluster into a quarter of a"
+                                    + " segment. Split the append."),
                     new Example(
                             new Failure.PartitionKeyConflict(
                                     KEY, StreamId.of("order-2").defaultPartitionKey()),
