@@ -81,6 +81,9 @@ public final class Archiver implements AutoCloseable {
     /** The first corruption found in each segment. Corrupt segments are not archived. */
     private final Map<SegmentId, String> corruptions = new LinkedHashMap<>();
 
+    /** The open buckets at the start of the last pass. */
+    private List<BucketStore> lastBuckets = List.of();
+
     private boolean wasUnavailable;
 
     /** The result of {@link RestoreDrillGuard#objection}; null until the first segment is due. */
@@ -190,14 +193,20 @@ public final class Archiver implements AutoCloseable {
         hasBacklog = false;
         String before = status.problem();
         String problem;
+        List<BucketStore> buckets = openBuckets();
+        forgetCorruptionOfReopened(buckets);
         try {
-            moveAndCheck(openBuckets());
+            moveAndCheck(buckets);
             problem =
                     corruptions.isEmpty()
                             ? ""
                             : "a corrupt segment cannot be moved to cold storage: "
                                     + corruptions.values().iterator().next();
         } catch (IOException | RuntimeException e) {
+            if (buckets.stream().anyMatch(this::isReopened)) {
+                hasBacklog = true; // the pass has used a closed bucket, so it is repeated
+                return;
+            }
             problem =
                     e.getClass() == IOException.class || e instanceof UnreachableException
                             ? String.valueOf(e.getMessage())
@@ -212,6 +221,21 @@ public final class Archiver implements AutoCloseable {
         } else if (!before.isEmpty() && problem.isEmpty()) {
             LOG.info("cold storage is available again");
         }
+    }
+
+    /** Healing ends by reopening the bucket, whose segments must then be checked again. */
+    private void forgetCorruptionOfReopened(List<BucketStore> buckets) {
+        for (BucketStore last : lastBuckets) {
+            if (!buckets.contains(last)) {
+                corruptions.keySet().removeIf(segment -> segment.bucketId() == last.bucketId());
+                ends.keySet().removeIf(segment -> segment.bucketId() == last.bucketId());
+            }
+        }
+        lastBuckets = buckets;
+    }
+
+    private boolean isReopened(BucketStore bucket) {
+        return store.buckets().get(bucket.bucketId()).isSwappedSince(new Bucket.Open(bucket));
     }
 
     private List<BucketStore> openBuckets() {
@@ -496,9 +520,7 @@ public final class Archiver implements AutoCloseable {
                                 device.describe(path),
                                 due.end.fileOffset)
                         : List.of(device.describe(path) + " is missing");
-        if (store.buckets()
-                .get(due.segment.bucketId())
-                .isSwappedSince(new Bucket.Open(due.bucket))) {
+        if (isReopened(due.bucket)) {
             return; // the bucket's files were swapped during the check
         }
         if (!found.isEmpty()) {

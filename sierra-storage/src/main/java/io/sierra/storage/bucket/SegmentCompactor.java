@@ -596,6 +596,11 @@ final class SegmentCompactor implements AutoCloseable {
                 : "%s; free up to %d bytes".formatted(failure, ampleBytes() - usableBytes);
     }
 
+    /** Prevents further steps, without waiting. A failure of the running step is not reported. */
+    void stop() {
+        task.stop();
+    }
+
     @Override
     public void close() {
         task.close();

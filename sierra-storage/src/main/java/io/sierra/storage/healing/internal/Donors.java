@@ -28,6 +28,11 @@ public interface Donors {
      */
     List<Integer> nodesFor(int partitionId) throws IOException;
 
+    /** Returns true if the other replicas of a partition cannot form a quorum now. */
+    default boolean lackQuorum(int partitionId) {
+        return false;
+    }
+
     /** Asks one node, and waits for its reply. Throws if the node cannot answer now. */
     Reply fetch(int node, Request request) throws IOException;
 }

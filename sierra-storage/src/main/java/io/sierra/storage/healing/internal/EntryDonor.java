@@ -45,8 +45,22 @@ public final class EntryDonor {
 
     /** Answers a request for an existing partition. Throws if the files are unavailable. */
     public Donors.Reply supply(Donors.Request request) throws IOException {
+        Bucket bucket = buckets.get(request.partitionId() % buckets.size());
+        while (true) {
+            Bucket.State before = bucket.state();
+            try {
+                return supply(HealableBucket.of(bucket), request);
+            } catch (IOException e) {
+                if (!bucket.isSwappedSince(before)) { // else healing has reopened the bucket
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private Donors.Reply supply(@Nullable HealableBucket bucket, Donors.Request request)
+            throws IOException {
         int partitionId = request.partitionId();
-        HealableBucket bucket = HealableBucket.of(buckets.get(partitionId % buckets.size()));
         if (bucket == null) {
             throw new IOException("the bucket is not open");
         }

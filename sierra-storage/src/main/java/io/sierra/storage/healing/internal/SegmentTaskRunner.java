@@ -182,11 +182,18 @@ final class SegmentTaskRunner {
             SegmentScan scan,
             SegmentHealer.@Nullable Successor successor)
             throws IOException {
-        requireBelowLimits(task);
+        // A missing file says nothing about the disk: cold storage may have lost all its files.
+        boolean suggestsFailingDisk = !scan.isMissing();
+        if (suggestsFailingDisk && !isNeededForQuorum()) {
+            requireBelowLimits(task);
+        }
         bucket.requireReplaceable(task.segment);
         deleteTemporaryFiles(bucket, tasks);
         try {
-            SegmentHealer.Copy copy = writeCopy(task, healer);
+            SegmentHealer.Copy copy =
+                    suggestsFailingDisk
+                            ? writeCountedCopy(task, healer)
+                            : healer.writeCopy(context.donors(), () -> {});
             task.fetchedEntries = copy.fetchedEntries();
             task.isIndexStale |=
                     !copy.matchesIndex() || copy.hasExpiredEvents() || scan.checkpoint() == null;
@@ -220,7 +227,7 @@ final class SegmentTaskRunner {
      * failing disk. An attempt therefore does not count if it fails for another reason, such as a
      * lack of space or an outage of cold storage.
      */
-    private SegmentHealer.Copy writeCopy(SegmentTask task, SegmentHealer healer)
+    private SegmentHealer.Copy writeCountedCopy(SegmentTask task, SegmentHealer healer)
             throws IOException {
         List<HealingLog.Rewrite> before = tasks.log().recentRewrites();
         try {
@@ -233,6 +240,16 @@ final class SegmentTaskRunner {
             }
             throw e;
         }
+    }
+
+    /**
+     * Returns true if an offline partition of the bucket has no quorum. That partition may wait for
+     * any segment, because healing a segment needs the next segment.
+     */
+    private boolean isNeededForQuorum() {
+        return bucket.partitionIds().stream()
+                .anyMatch(id ->
+                        bucket.store().damageOf(id) != null && context.donors().lackQuorum(id));
     }
 
     private void requireBelowLimits(SegmentTask task) throws HealingException {

@@ -114,7 +114,9 @@ public final class StoreHealer {
                         .sum());
     }
 
-    /** Ends the pauses between retries, because a node has returned. Only the stepping thread. */
+    /**
+     * Ends the pauses between retries, because the cluster has changed. Only the stepping thread.
+     */
     public void retryNow() {
         healers.values().forEach(healer -> healer.tasks().retryAll());
     }
