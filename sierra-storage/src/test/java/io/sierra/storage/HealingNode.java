@@ -2,6 +2,7 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.storage.bucket.internal.ArchiveTiming;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
@@ -46,6 +47,7 @@ final class HealingNode implements AutoCloseable {
     EventStore store;
     long nowMillis;
     boolean isReachable = true;
+    boolean hasQuorum = true;
 
     private ManuallySteppedExecutors background;
     private EntryDonor donor;
@@ -148,14 +150,23 @@ final class HealingNode implements AutoCloseable {
     }
 
     void moveToColdStorage() {
+        newArchiver(() -> {}).moveWhatIsDue();
+    }
+
+    /** Returns an archiver that runs an action whenever it starts to access cold storage. */
+    Archiver newArchiver(Runnable duringPass) {
         nowMillis += 1_000;
-        new Archiver(
-                        store,
-                        device,
-                        new ArchiveOptions(MOUNT, Duration.ZERO),
-                        () -> Instant.ofEpochMilli(nowMillis),
-                        Duration.ZERO)
-                .moveWhatIsDue();
+        return new Archiver(
+                store,
+                device,
+                new ArchiveOptions(MOUNT, Duration.ZERO),
+                () -> Instant.ofEpochMilli(nowMillis),
+                new ArchiveTiming(
+                        Duration.ZERO,
+                        () -> {
+                            duringPass.run();
+                            return System.nanoTime();
+                        }));
     }
 
     // ---- Corruption
@@ -217,6 +228,11 @@ final class HealingNode implements AutoCloseable {
                 @Override
                 public List<Integer> nodesFor(int partitionId) {
                     return IntStream.range(0, peers.size()).boxed().toList();
+                }
+
+                @Override
+                public boolean lackQuorum(int partitionId) {
+                    return !hasQuorum;
                 }
 
                 @Override

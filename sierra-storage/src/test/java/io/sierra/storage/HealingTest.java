@@ -1,8 +1,13 @@
 package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.concurrent.atomic.AtomicBoolean;
+import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.healing.internal.StoreSurvey;
+import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.bucket.BucketStore;
@@ -410,6 +415,99 @@ final class HealingTest {
 
         assertProblem(node.healFrom(leader), Remedy.REPLACE_DISK, "within a day");
         assertThat(node.offlinePartitions()).containsExactly(1);
+
+        node.hasQuorum = false;
+        node.store.healer().retryNow();
+        assertHeals();
+    }
+
+    @ParameterizedTest(name = "links are deleted: {0}")
+    @ValueSource(booleans = {false, true})
+    void lostColdFiles_doNotCountAsAFailingDisk(boolean deletesLinks) throws IOException {
+        int segments = 12;
+        for (int i = 0; i < segments; i++) {
+            cluster.append(1, "event");
+            node.seal();
+        }
+        cluster.persistCommits();
+        node.moveToColdStorage();
+        node.close();
+        for (int i = 0; i < segments; i++) {
+            node.archive.delete(node.coldPathOf(i).orElseThrow());
+            if (deletesLinks) {
+                node.disk.delete(TestStore.dataFile(i));
+            }
+        }
+        node.start();
+        IntStream.range(0, segments).forEach(i -> node.store.healer().suspect(0, i));
+        assertHeals();
+
+        node.corrupt(0, "event");
+        assertHeals();
+    }
+
+    @Test
+    void archiver_movesASegmentThatHasHealed() throws IOException {
+        appendThree();
+        node.seal();
+        node.corrupt(0, "second");
+        Archiver archiver = node.newArchiver(() -> {});
+        archiver.moveWhatIsDue();
+        assertThat(archiver.status().problem()).contains("a corrupt segment cannot be moved");
+
+        assertThat(node.healFrom(leader)).isEmpty();
+        archiver.moveWhatIsDue();
+
+        assertThat(archiver.status().problem()).isEmpty();
+        assertThat(node.coldPathOf(0)).isPresent();
+    }
+
+    @Test
+    void archiver_reportsNoFailure_ifHealingReopensTheBucketDuringAPass() throws IOException {
+        appendThree();
+        node.seal();
+        cluster.append(1, "later");
+        node.seal();
+        node.corrupt(1, "later");
+        AtomicBoolean isDue = new AtomicBoolean();
+        Archiver archiver =
+                node.newArchiver(() -> {
+                    if (isDue.getAndSet(false)) {
+                        assertThatCode(() -> node.healFrom(leader)).doesNotThrowAnyException();
+                    }
+                });
+        isDue.set(true);
+
+        archiver.moveWhatIsDue();
+
+        assertThat(archiver.status().problem()).isEmpty();
+        assertThat(node.coldPathOf(1)).isPresent();
+    }
+
+    @Test
+    void survey_findsTheLastIntactEntry_afterCorruption() throws IOException {
+        appendThree();
+        node.zero(0, node.offsetOf(0, "second"), 1);
+        node.restart();
+
+        Position end = new StoreSurvey(node.store.buckets()).intactEndOf(1);
+
+        assertThat(node.store.reader().watermark(1)).isLessThan(3);
+        assertThat(Objects.requireNonNull(end).nextSequence()).isEqualTo(3);
+    }
+
+    @Test
+    void survey_findsTheLastIntactEntry_beforeAMissingOpenSegment() throws IOException {
+        appendThree();
+        node.seal();
+        cluster.append(1, "later");
+        node.close();
+        node.disk.delete(TestStore.dataFile(1));
+        node.start();
+
+        Position end = new StoreSurvey(node.store.buckets()).intactEndOf(1);
+
+        assertThat(Objects.requireNonNull(end).nextSequence()).isEqualTo(3);
     }
 
     @Test

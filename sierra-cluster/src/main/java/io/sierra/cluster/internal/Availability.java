@@ -32,6 +32,11 @@ public interface Availability {
         return List.of();
     }
 
+    /** Returns which events this node's replicas have. */
+    default ReplicaInventory inventory() {
+        return ReplicaInventory.INTACT;
+    }
+
     default List<DuplicateProcess> duplicates() {
         return List.of();
     }

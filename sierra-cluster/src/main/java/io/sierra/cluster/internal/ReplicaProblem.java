@@ -26,6 +26,9 @@ public record ReplicaProblem(
     /** The remedy of replicas that are offline for another cause, or on an older release. */
     public static final String UNKNOWN = "unknown";
 
+    /** In a detail, follows the index of a node that is too old to supply entries. */
+    public static final String OLD_DONOR = "needs an upgrade to release 0.9.0 or later";
+
     private static final int MAX_DETAIL_CHARS = 400;
 
     /** Returns at most one problem for each remedy, which bounds the size of a handshake. */

@@ -1,5 +1,10 @@
 package io.sierra.cluster.writers;
 
+import java.util.concurrent.Future;
+import java.util.Optional;
+import io.sierra.cluster.partition.internal.LogReport;
+import io.sierra.cluster.internal.ReplicaInventory;
+import io.sierra.cluster.internal.Quorum;
 import io.sierra.cluster.ClusterOptions;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ConsistentSnapshot;
@@ -313,6 +318,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
             PeerMonitors monitors, ReadIndexClient readIndex, QuorumTracker quorums) {
         return new ClusterAvailability(
                 store,
+                this::inventory,
                 known,
                 monitors.connectivity(),
                 monitors.links(),
@@ -368,6 +374,10 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                 replicas,
                 remote,
                 transport::send);
+    }
+
+    private ReplicaInventory inventory() {
+        return healing.inventory();
     }
 
     private HealingService newHealingService() {
@@ -525,6 +535,26 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         @Override
         public List<Integer> votersOf(int partitionId) {
             return known.viewOf(partitionId).voters().stream().map(Member::node).toList();
+        }
+
+        @Override
+        public boolean hasQuorum(int partitionId) {
+            return availability.quorumOf(partitionId) == Quorum.PRESENT;
+        }
+
+        @Override
+        public List<Integer> replacedVotersOf(int partitionId) {
+            return quorums.replacedVotersOf(partitionId, nodes().running());
+        }
+
+        @Override
+        public boolean hasReplicaProblems() {
+            return !availability.replicaProblems().isEmpty();
+        }
+
+        @Override
+        public Future<Optional<LogReport>> localLogOf(int partitionId) {
+            return replicas.report(partitionId);
         }
     }
 

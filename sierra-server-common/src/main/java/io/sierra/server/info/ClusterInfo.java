@@ -1,5 +1,6 @@
 package io.sierra.server.info;
 
+import io.sierra.server.info.internal.InventoryFields;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Conflict;
 import io.sierra.cluster.ClusterStatus.Member;
@@ -132,6 +133,7 @@ public final class ClusterInfo {
         status.nodes().stream()
                 .filter(member -> !member.refusal().isEmpty())
                 .forEach(member -> out.field(REFUSAL + member.index(), member.refusal()));
+        InventoryFields.write(node.availability().inventory(), out::field);
     }
 
     private void warnings(InfoWriter out, List<DuplicateProcess> duplicates) {

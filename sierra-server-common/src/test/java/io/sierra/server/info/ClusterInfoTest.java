@@ -44,7 +44,7 @@ final class ClusterInfoTest {
         cluster.down = Set.of(2);
 
         assertThat(section().lines())
-                .hasSize(1 + 15 + 3 + 6)
+                .hasSize(1 + 16 + 3 + 6)
                 .startsWith(
                         "# Cluster",
                         "cluster_enabled:0",
@@ -68,6 +68,7 @@ final class ClusterInfoTest {
                                 + "total_bytes=500000000000,node_count=3,replication_factor=3,"
                                 + "protocol=2,clock_ahead_ms=0,lag=0,tls_address=")
                 .contains(
+                        "cluster_gap_search:complete",
                         "cluster_partition_1:leader=1,term=7,confirmed_index=99,last_index=100,"
                                 + "voters=0+1+2,wanted=0+1+2,leader_changes=1",
                         "cluster_partition_2:leader=2,term=7,confirmed_index=99,last_index=100,"

@@ -1,5 +1,8 @@
 package io.sierra.server.info.internal;
 
+import java.util.Optional;
+import java.util.regex.Matcher;
+import io.sierra.cluster.membership.Protocol;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Partition;
 import io.sierra.cluster.internal.ReplicaProblem;
@@ -20,6 +23,9 @@ public final class ReplicaProblems {
     private static final Pattern FIELD =
             Pattern.compile(
                     "(?m)^cluster_replica_problem_\\d+:node=(\\d+),partitions=([\\d+]*),remedy=(\\w+),detail=(.*)$");
+
+    private static final Pattern OLD_DONOR =
+            Pattern.compile("node (\\d{1,4}): " + Pattern.quote(ReplicaProblem.OLD_DONOR));
 
     private final List<ReplicaProblem> problems;
     private final Map<Integer, BitSet> offlineByNode = new TreeMap<>();
@@ -116,6 +122,13 @@ public final class ReplicaProblems {
                         && !voters.stream().allMatch(it -> keepsQuorum(status, partition, it))) {
                     String obstacle =
                             "partition %d is offline on node %d".formatted(partition.id(), node);
+                    Optional<String> upgrade =
+                            of(node).stream()
+                                    .flatMap(problem -> upgradeAdvice(status, problem).stream())
+                                    .findFirst();
+                    if (upgrade.isPresent()) {
+                        return obstacle + "; " + upgrade.get();
+                    }
                     boolean canRestart =
                             status.partitions().stream()
                                     .allMatch(it -> keepsQuorum(status, it, node));
@@ -129,18 +142,21 @@ public final class ReplicaProblems {
     }
 
     /**
-     * Returns true if a node's data can be discarded safely. In each of the node's partitions, all
-     * other replicas must be online, and must form a quorum. For example, both other replicas of
-     * three suffice, but the other replica of two does not.
+     * Returns the way out if healing waits for a node that is too old to supply entries. A rolling
+     * upgrade would otherwise wait for that healing forever.
      */
-    public boolean isRedundant(ClusterStatus status, int node) {
-        return status.partitions().stream()
-                .filter(partition ->
-                        votersOf(partition).isEmpty() || votersOf(partition).contains(node))
-                .allMatch(partition ->
-                        keepsQuorum(status, partition, node)
-                                && onlineWithout(status, partition, node)
-                                        == votersOf(partition).size() - 1);
+    public static Optional<String> upgradeAdvice(ClusterStatus status, ReplicaProblem problem) {
+        Matcher old = OLD_DONOR.matcher(problem.detail());
+        while (old.find()) {
+            int node = Integer.parseInt(old.group(1));
+            ClusterStatus.Member member = ClusterNodes.get(status, node);
+            if (member.takesPart() && member.protocol() < Protocol.WITH_HEALING) {
+                return Optional.of(
+                        "healing waits for a newer release on another node. Upgrade node %d now, although the partitions that are offline on node %d reject appends until node %1$d is back"
+                                .formatted(node, problem.node()));
+            }
+        }
+        return Optional.empty();
     }
 
     private boolean keepsQuorum(ClusterStatus status, Partition partition, int stopped) {

@@ -64,6 +64,7 @@ import org.junit.jupiter.api.io.TempDir;
  *   data of no cluster: restart empty, or recover        foundingData
  *   storage settings must match                          ClusterResizeTest.resize_growsAndShrinks
  *   conflicting events: dump, import, restart empty      conflict
+ *   corrupt data, accepted gaps                          CorruptionAdviceTest
  *   duplicate index: stop that process                   FencedNodeTest
  *   another cluster: decide which cluster to keep        FencedNodeTest
  *   ... restart the node if it stays fenced              none
@@ -76,7 +77,7 @@ import org.junit.jupiter.api.io.TempDir;
  *   start the lost nodes empty, and watch                replacedDisks
  *   connect to a surviving node                          replacedDisks
  *   blocked: restart node N                              DisasterRecoveryTest.onlyFormerReplicaSurvives
- *   blocked: stop the node and list it in --lost         RecoveryPlanTest (the plan only)
+ *   blocked: follow the steps of the status              CorruptionAdviceTest
  *   no response, partition changed: repeat the recovery  none: transient
  * cluster recover
  *   start this node as before, and the others empty      foundingData

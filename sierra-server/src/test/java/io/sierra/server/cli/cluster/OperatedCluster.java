@@ -221,7 +221,7 @@ final class OperatedCluster implements AutoCloseable {
         poll(() -> run(members[0], "cluster status"), status -> isHealthy(status, members.length));
     }
 
-    private static boolean isHealthy(CommandLineResult status, int nodeCount) {
+    static boolean isHealthy(CommandLineResult status, int nodeCount) {
         List<String> lines = status.out().lines().filter(line -> !line.isBlank()).toList();
         // The summary, the table, the zones and the restart: any other line reports a problem.
         return status.exitCode() == 0

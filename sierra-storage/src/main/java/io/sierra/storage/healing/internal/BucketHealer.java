@@ -138,7 +138,8 @@ final class BucketHealer {
     }
 
     private void postpone(SegmentTask task, Remedy remedy, Exception obstacle) {
-        if (task.postpone(remedy, String.valueOf(obstacle.getMessage()), context)) {
+        if (task.postpone(remedy, String.valueOf(obstacle.getMessage()), context)
+                && !context.isCancelled().getAsBoolean()) {
             LOG.warn(
                     "cannot heal segment {} of bucket {}: {}; `sierradb cluster status` shows the"
                             + " next step",
@@ -350,8 +351,18 @@ final class BucketHealer {
         }
         HealableBucket bucket = HealableBucket.of(source);
         if (bucket != null && bucket.store().equals(store)) {
+            boolean lacksDonor =
+                    tasks.all().stream()
+                            .anyMatch(task ->
+                                    task.segment == patchableSegment
+                                            && task.remedy == Remedy.REPAIR);
             List<Integer> unhealable =
-                    bucket.partitionIds().stream().filter(id -> isUnhealable(bucket, id)).toList();
+                    bucket.partitionIds().stream()
+                            .filter(id ->
+                                    lacksDonor
+                                            ? bucket.hasUnknownEnd(id)
+                                            : isUnhealable(bucket, id))
+                            .toList();
             if (!unhealable.isEmpty()) {
                 problems.removeIf(problem ->
                         unhealable.containsAll(problem.partitionIds())

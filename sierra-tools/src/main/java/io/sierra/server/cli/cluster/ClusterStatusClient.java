@@ -1,5 +1,7 @@
 package io.sierra.server.cli.cluster;
 
+import io.sierra.server.info.internal.InventoryFields;
+import io.sierra.cluster.internal.ReplicaInventory;
 import io.sierra.client.resp.RespValue;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Member;
@@ -49,6 +51,7 @@ final class ClusterStatusClient {
     private final Map<Integer, String> warnings = new TreeMap<>();
     private final Map<Integer, QuorumReport> quorums = new TreeMap<>();
     private final Map<Integer, ReplicaProblems> problems = new TreeMap<>();
+    private final Map<Integer, ReplicaInventory> inventories = new TreeMap<>();
 
     /** Nodes that have reported a second process with the index of a node. */
     private final Set<Integer> seeDuplicates = new HashSet<>();
@@ -149,6 +152,18 @@ final class ClusterStatusClient {
         return ReplicaProblems.merge(problems);
     }
 
+    /** Returns which node has which events, given the last round of queries. */
+    ReplicaMap replicasOf(List<ClusterStatus> statuses) {
+        List<ReplicaMap.NodeReport> reports = new ArrayList<>();
+        for (ClusterStatus status : statuses) {
+            reports.add(
+                    new ReplicaMap.NodeReport(
+                            quorumsOf(status),
+                            Objects.requireNonNull(inventories.get(status.nodeIndex()))));
+        }
+        return new ReplicaMap(reports, problems());
+    }
+
     boolean hasDuplicates() {
         return !Collections.disjoint(seeDuplicates, responding.keySet());
     }
@@ -214,6 +229,7 @@ final class ClusterStatusClient {
             status.ifPresent(of ->
                     copies.compute(of.nodeIndex(), (_, _) -> CopyStatus.in(info).orElse(null)));
             status.ifPresent(of -> problems.put(of.nodeIndex(), ReplicaProblems.parse(info)));
+            status.ifPresent(of -> inventories.put(of.nodeIndex(), InventoryFields.parse(info)));
             status.ifPresent(of -> zones.put(of.nodeIndex(), ZoneReport.parse(info)));
             status.ifPresent(of -> quorums.put(of.nodeIndex(), QuorumReport.parse(of, info)));
             status.map(ClusterStatus::nodeIndex)

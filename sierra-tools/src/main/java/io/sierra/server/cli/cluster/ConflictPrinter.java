@@ -10,7 +10,7 @@ final class ConflictPrinter {
     private ConflictPrinter() {}
 
     /** Prints one line per node and partition with conflicts, then how to export the events. */
-    static void print(Collection<ClusterStatus> statuses, PrintWriter out) {
+    static void print(Collection<ClusterStatus> statuses, boolean withAdvice, PrintWriter out) {
         if (statuses.stream().allMatch(status -> status.conflicts().isEmpty())) {
             return;
         }
@@ -29,6 +29,12 @@ final class ConflictPrinter {
                                 : events + " starting at sequence " + conflict.firstSequence());
             }
         }
+        if (withAdvice) {
+            printAdvice(out);
+        }
+    }
+
+    private static void printAdvice(PrintWriter out) {
         out.println(
                 "to export these events, run `sierradb dump --partition N --from SEQUENCE"
                         + " --for-import` on that node");

@@ -2,7 +2,6 @@ package io.sierra.server.cli.cluster;
 
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.internal.ReplicaProblem;
-import io.sierra.server.info.NextRestart;
 import io.sierra.server.info.internal.ReplicaProblems;
 import io.sierra.storage.internal.HealingStatus.Remedy;
 import java.io.PrintWriter;
@@ -10,12 +9,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The part of {@code cluster status} that lists corruption and offline replicas with the next step.
+ * The part of {@code cluster status} that lists corruption and offline replicas.
  *
- * @param onlineReplicas whether all other replicas respond and have caught up
+ * @param planned the nodes that the {@link ReplacementReport} covers
  */
-record CorruptionReport(
-        ClusterStatus status, ReplicaProblems problems, NextRestart onlineReplicas) {
+record CorruptionReport(ClusterStatus status, ReplicaProblems problems, List<Integer> planned) {
     private static final int MAX_LISTED_PARTITIONS = 20;
     private static final String MANUAL = "docs/operate/corruption.md";
 
@@ -28,11 +26,12 @@ record CorruptionReport(
                         problem.node(),
                         partitionsOf(problem),
                         problem.detail(),
-                        nextStep(problem.node(), remedy.get()));
+                        nextStep(problem, remedy.get()));
             } else {
                 out.printf(
                         "%nnode %d cannot replicate: %s%n  the node's log gives the cause, such as"
-                                + " a full disk, or corruption on a version before 0.9.0%n",
+                                + " a full disk, or corruption on a version before 0.9.0, which"
+                                + " heals after an upgrade%n",
                         problem.node(), partitionsOf(problem));
             }
         }
@@ -40,54 +39,39 @@ record CorruptionReport(
 
     private static String partitionsOf(ReplicaProblem problem) {
         List<Integer> ids = problem.partitions();
-        int listed = Math.min(ids.size(), MAX_LISTED_PARTITIONS);
         return switch (ids.size()) {
             case 0 -> "no partition is offline";
             case 1 -> "partition %d is offline".formatted(ids.getFirst());
-            default ->
-                    "partitions %s%s are offline"
-                            .formatted(
-                                    StatusReport.indexes(ids.subList(0, listed)),
-                                    listed < ids.size()
-                                            ? " and %d more".formatted(ids.size() - listed)
-                                            : "");
+            default -> "partitions %s are offline".formatted(abbreviate(ids));
         };
     }
 
-    private String nextStep(int node, Remedy remedy) {
+    static String abbreviate(List<Integer> ids) {
+        int listed = Math.min(ids.size(), MAX_LISTED_PARTITIONS);
+        return StatusReport.indexes(ids.subList(0, listed))
+                + (listed < ids.size() ? " and %d more".formatted(ids.size() - listed) : "");
+    }
+
+    private String nextStep(ReplicaProblem problem, Remedy remedy) {
         return switch (remedy) {
             case HEALING -> "the node is healing the data from other replicas. No action is needed";
             case WAITING ->
-                    "healing resumes automatically once this obstacle is removed. Keep the node's"
-                            + " data directory";
+                    ReplicaProblems.upgradeAdvice(status, problem)
+                            .orElse(
+                                    "healing resumes automatically once this obstacle is removed."
+                                            + " Keep the node's data directory");
             case REPAIR ->
                     "no replica can supply the data. Keep all data directories, and repair from a"
-                            + " backup or accept the loss: see "
-                            + MANUAL;
+                            + " backup or %s: see %s"
+                                    .formatted(
+                                            planned.contains(problem.node())
+                                                    ? "follow the steps below"
+                                                    : "accept the loss",
+                                            MANUAL);
             case REPLACE_DISK ->
-                    "healing has stopped, because the disk is probably failing. "
-                            + replacement(node, "replace its disk");
-            case REPLACE_NODE ->
-                    "the node cannot heal this data safely. "
-                            + replacement(node, "move its data directory aside");
+                    "healing has stopped, because the disk is probably failing. Replace the disk"
+                            + " when the steps below empty the node";
+            case REPLACE_NODE -> "the node cannot heal this data safely. Follow the steps below";
         };
-    }
-
-    private String replacement(int node, String action) {
-        boolean isSafe =
-                onlineReplicas.answer() == NextRestart.Answer.READY
-                        && problems.isRedundant(status, node)
-                        && !needsRepair(node);
-        return isSafe
-                ? "Stop node %d, %s, and start the node with an empty data directory. Keep the old data until the node has caught up"
-                        .formatted(node, action)
-                : "Do not empty node %d: it may hold the last copy of some events. Bring all other replicas online, and repeat this command. If that is impossible, see %s"
-                        .formatted(node, MANUAL);
-    }
-
-    private boolean needsRepair(int node) {
-        return problems.all().stream()
-                .filter(problem -> problem.node() == node)
-                .anyMatch(problem -> problem.knownRemedy().equals(Optional.of(Remedy.REPAIR)));
     }
 }

@@ -14,7 +14,6 @@ import io.sierra.server.info.Lag;
 import io.sierra.server.info.NextRestart;
 import io.sierra.server.info.internal.ClockWarning;
 import io.sierra.server.info.internal.QuorumReport;
-import io.sierra.server.info.internal.ReplicaProblems;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -152,6 +151,8 @@ final class StatusCommand extends RemoteCommand {
         UnusedNodeReport unusedNodes =
                 UnusedNodeReport.of(statuses.stream().map(client::quorumsOf).toList(), server());
         long nowMillis = System.currentTimeMillis();
+        ReplacementPlanner planner = new ReplacementPlanner(client.replicasOf(statuses), statuses);
+        boolean hasPlan = !planner.candidates().isEmpty();
         new StatusReport(
                         client.quorumsOf(statuses.getFirst()),
                         statuses,
@@ -160,7 +161,7 @@ final class StatusCommand extends RemoteCommand {
                         client.zonesOf(statuses.getFirst()),
                         client::contactOf,
                         nowMillis)
-                .print(client.problems(), out());
+                .print(client.problems(), hasPlan, out());
         client.copies().forEach((node, copy) -> out().printf("%n%s%n", copy.describe(node)));
         client.zonesOf(statuses.getFirst()).print(out());
         client.clockJumps()
@@ -179,10 +180,21 @@ final class StatusCommand extends RemoteCommand {
                     .forEach((node, use) -> out().printf("node %d has %s%n", node, use.describe()));
         }
         out().flush();
-        NextRestart online = checkOnlineReplicas(client, statuses);
-        ReplicaProblems problems = client.problems();
-        new CorruptionReport(statuses.getFirst(), problems, online).print(out());
-        out().printf("%n%s%n", online.unlessOffline(statuses.getFirst(), problems));
+        new CorruptionReport(statuses.getFirst(), client.problems(), planner.candidates())
+                .print(out());
+        if (hasPlan) {
+            new ReplacementReport(recheck(client, statuses).orElse(planner)).print(out());
+        }
+        out().printf("%n%s%n", nextRestart(client, statuses));
+    }
+
+    /** Plans from a second round of queries, because a follower of a busy leader always lags. */
+    private static Optional<ReplacementPlanner> recheck(
+            ClusterStatusClient client, List<ClusterStatus> statuses) throws InterruptedException {
+        Thread.sleep(LAG_RECHECK_MILLIS);
+        return client.queryAnyNode(statuses.getFirst())
+                .map(client::queryAllNodes)
+                .map(now -> new ReplacementPlanner(client.replicasOf(now), statuses));
     }
 
     /** Refreshes the report until the cluster settles, using other nodes while the seed is down. */

@@ -66,7 +66,8 @@ final class StatusReport {
         this.nowMillis = nowMillis;
     }
 
-    void print(ReplicaProblems problems, PrintWriter out) {
+    /** Prints the report. If {@code hasPlan}, a {@link ReplacementReport} gives all advice. */
+    void print(ReplicaProblems problems, boolean hasPlan, PrintWriter out) {
         out.println(summary());
         printMoves(out);
         printVersions(out);
@@ -76,7 +77,7 @@ final class StatusReport {
                 "lag");
         status.nodes().forEach(member -> print(member, out));
         if (!ClusterNodes.isFenced(status)) {
-            printQuorums(problems, out);
+            printQuorums(problems, hasPlan, out);
         }
         list(
                 "fewer than %d replicas".formatted(status.replicationFactor()),
@@ -95,7 +96,7 @@ final class StatusReport {
                 quorums.unsettled(health.restless(nowMillis)),
                 partition -> "%d (%d times)".formatted(partition.id(), partition.leaderChanges()),
                 out);
-        ConflictPrinter.print(statuses, out);
+        ConflictPrinter.print(statuses, /* withAdvice= */ !hasPlan, out);
         status.nodes().stream()
                 .filter(member -> !member.refusal().isEmpty())
                 .forEach(member ->
@@ -143,7 +144,7 @@ final class StatusReport {
     }
 
     /** Lists each partition that cannot commit once, under its cause. */
-    private void printQuorums(ReplicaProblems problems, PrintWriter out) {
+    private void printQuorums(ReplicaProblems problems, boolean hasPlan, PrintWriter out) {
         Set<Partition> leaderless = new HashSet<>(health.withoutLeader());
         Map<Quorum, List<Partition>> byCause = new EnumMap<>(Quorum.class);
         for (Partition partition : status.partitions()) {
@@ -156,14 +157,17 @@ final class StatusReport {
             boolean hasQuorum = quorum == Quorum.PRESENT;
             list(hasQuorum ? "no leader" : "no quorum", partitions, StatusReport::idOf, out);
             if (quorums.isChecked()) {
-                out.println("  " + adviceFor(quorum, problems));
+                out.println("  " + adviceFor(quorum, problems, hasPlan));
             }
         });
     }
 
-    private static String adviceFor(Quorum quorum, ReplicaProblems problems) {
+    private static String adviceFor(Quorum quorum, ReplicaProblems problems, boolean hasPlan) {
         if (quorum == Quorum.PRESENT) {
             return "enough replicas are up, and are electing a leader";
+        }
+        if (hasPlan) {
+            return "too many replicas are down, offline or replaced. Follow the steps below";
         }
         return quorum != Quorum.LOST && problems.hasCorruptReplica()
                 ? "too many replicas are down or offline. Start the nodes that are down, and follow"

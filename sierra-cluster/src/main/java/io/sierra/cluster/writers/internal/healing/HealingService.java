@@ -1,5 +1,9 @@
 package io.sierra.cluster.writers.internal.healing;
 
+import java.util.concurrent.Future;
+import java.util.Optional;
+import io.sierra.cluster.partition.internal.LogReport;
+import io.sierra.cluster.internal.ReplicaInventory;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.Sender;
@@ -28,6 +32,7 @@ public final class HealingService {
     private final Peers peers;
     private final DonorService donorService;
     private final RemoteDonors donors;
+    private final InventoryTracker inventory;
     private final PeriodicTask task =
             new PeriodicTask("sierra-healing", INTERVAL, this::step, () -> {});
 
@@ -37,12 +42,26 @@ public final class HealingService {
     /** The nodes that were reachable at the last step. */
     private Set<Integer> reachable = Set.of();
 
+    /** The offline partitions that had no quorum at the last step. */
+    private Set<Integer> withoutQuorum = Set.of();
+
     /** This node's view of the cluster. */
     public interface Peers {
         /** Returns all members except this node. */
         List<ClusterStatus.Member> others();
 
         List<Integer> votersOf(int partitionId);
+
+        boolean hasQuorum(int partitionId);
+
+        /** Returns the voters in the local log whose nodes now run with another disk. */
+        List<Integer> replacedVotersOf(int partitionId);
+
+        /** Returns true if any running node reports corruption or an offline replica. */
+        boolean hasReplicaProblems();
+
+        /** Describes this node's log of a partition; empty if the replica cannot take part. */
+        Future<Optional<LogReport>> localLogOf(int partitionId);
     }
 
     /** Creates a service that supplies entries at once, and heals after {@link #start}. */
@@ -51,6 +70,7 @@ public final class HealingService {
         this.peers = peers;
         this.donorService = new DonorService(store.buckets(), sender);
         this.donors = new RemoteDonors(peers, sender, bytesPerSecond, task::isStopped);
+        this.inventory = new InventoryTracker(store, peers);
     }
 
     /** Starts healing. Call at most once. */
@@ -63,6 +83,11 @@ public final class HealingService {
                         onCorruption,
                         task::isStopped);
         task.start();
+        inventory.start();
+    }
+
+    public ReplicaInventory inventory() {
+        return inventory.inventory();
     }
 
     private boolean step() {
@@ -72,7 +97,13 @@ public final class HealingService {
                         .filter(ClusterStatus.Member::takesPart)
                         .map(ClusterStatus.Member::index)
                         .collect(Collectors.toSet());
-        if (!before.containsAll(reachable)) {
+        Set<Integer> withoutQuorumBefore = withoutQuorum;
+        withoutQuorum =
+                healer.status().problems().stream()
+                        .flatMap(problem -> problem.partitionIds().stream())
+                        .filter(id -> !peers.hasQuorum(id))
+                        .collect(Collectors.toSet());
+        if (!before.containsAll(reachable) || !withoutQuorumBefore.containsAll(withoutQuorum)) {
             healer.retryNow();
         }
         return healer.step(Objects.requireNonNull(context));
@@ -92,5 +123,6 @@ public final class HealingService {
     public void close() {
         donorService.close();
         var _ = task.stop();
+        inventory.close();
     }
 }

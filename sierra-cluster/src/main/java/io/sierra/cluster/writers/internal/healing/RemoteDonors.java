@@ -1,5 +1,6 @@
 package io.sierra.cluster.writers.internal.healing;
 
+import io.sierra.cluster.internal.ReplicaProblem;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.membership.Protocol;
 import io.sierra.cluster.routing.MessageReader;
@@ -58,6 +59,11 @@ final class RemoteDonors implements Donors {
     }
 
     @Override
+    public boolean lackQuorum(int partitionId) {
+        return !peers.hasQuorum(partitionId);
+    }
+
+    @Override
     public Reply fetch(int node, Request request) throws IOException {
         long start = System.nanoTime();
         long number = ThreadLocalRandom.current().nextLong();
@@ -106,7 +112,7 @@ final class RemoteDonors implements Donors {
                         .findFirst()
                         .orElseThrow(() -> new IOException("not reachable"));
         if (member.protocol() < Protocol.WITH_HEALING) {
-            throw new IOException("needs an upgrade to release 0.9.0 or later");
+            throw new IOException(ReplicaProblem.OLD_DONOR);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.sierra.cluster.writers.internal.membership;
 
+import io.sierra.cluster.internal.ReplicaInventory;
 import io.sierra.cluster.internal.Availability;
 import io.sierra.cluster.internal.DuplicateProcess;
 import io.sierra.cluster.internal.Quorum;
@@ -27,6 +28,7 @@ public final class ClusterAvailability implements Availability {
     private static final long HANG_SECONDS = 10;
 
     private final EventStore store;
+    private final Supplier<ReplicaInventory> inventory;
     private final KnownPartitions known;
     private final ClusterConnectivity connectivity;
     private final BrokenLinkDetector links;
@@ -45,6 +47,7 @@ public final class ClusterAvailability implements Availability {
 
     public ClusterAvailability(
             EventStore store,
+            Supplier<ReplicaInventory> inventory,
             KnownPartitions known,
             ClusterConnectivity connectivity,
             BrokenLinkDetector links,
@@ -58,6 +61,7 @@ public final class ClusterAvailability implements Availability {
         this.quorums = quorums;
         this.snapshot = snapshot;
         this.store = store;
+        this.inventory = inventory;
         this.known = known;
         this.connectivity = connectivity;
         this.links = links;
@@ -66,7 +70,7 @@ public final class ClusterAvailability implements Availability {
         this.waits =
                 new WaitReporter(
                         connectivity::hears,
-                        id -> quorums.quorumOf(id, snapshot.get().running()),
+                        this::quorumOf,
                         (level, text) -> LOG.atLevel(level).log(text),
                         nanoClock.getAsLong());
         this.catchUp =
@@ -135,6 +139,10 @@ public final class ClusterAvailability implements Availability {
                 : partitions().mapToObj(id -> quorums.quorumOf(id, nodes.running())).toList();
     }
 
+    public Quorum quorumOf(int partitionId) {
+        return quorums.quorumOf(partitionId, snapshot.get().running());
+    }
+
     @Override
     public List<ReplicaProblem> replicaProblems() {
         QuorumTracker.Members running = snapshot.get().running();
@@ -142,6 +150,11 @@ public final class ClusterAvailability implements Availability {
                 .sorted()
                 .flatMap(node -> running.reportOf(node).problemsOf(node).stream())
                 .toList();
+    }
+
+    @Override
+    public ReplicaInventory inventory() {
+        return inventory.get();
     }
 
     @Override

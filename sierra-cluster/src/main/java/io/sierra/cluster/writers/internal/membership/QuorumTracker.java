@@ -180,6 +180,14 @@ public final class QuorumTracker {
                 : Quorum.PRESENT;
     }
 
+    /** Returns the nodes of the local replica's voters that have lost their disks. Any thread. */
+    public List<Integer> replacedVotersOf(int id, Members members) {
+        return table.viewOf(id).voters().stream()
+                .filter(voter -> known.isHere(id) && members.isReplaced(voter))
+                .map(Member::node)
+                .toList();
+    }
+
     private Quorum ofReplica(int id, Members members) {
         List<Member> voters = table.viewOf(id).voters();
         if (!isMajority(voters, voter -> !members.isReplaced(voter))) {

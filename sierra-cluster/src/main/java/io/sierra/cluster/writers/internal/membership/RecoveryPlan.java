@@ -44,7 +44,7 @@ record RecoveryPlan(RecoveryOutcome outcome, @Nullable ForcedVoters forced) {
             if (copy.log == null) {
                 return blocked(
                         partitionId,
-                        "the log on node %d is loading, corrupt or diverged: wait, repair the node, or stop it and list it in --lost"
+                        "the log on node %d is loading, corrupt or diverged: wait, or follow the steps that `sierradb cluster status` prints"
                                 .formatted(copy.node));
             }
         }
