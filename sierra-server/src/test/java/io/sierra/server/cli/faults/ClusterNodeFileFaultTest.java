@@ -1,0 +1,201 @@
+package io.sierra.server.cli.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
+
+import io.sierra.cluster.ScrubOptions;
+import io.sierra.cluster.membership.Resize;
+import io.sierra.cluster.membership.internal.LostDisks;
+import io.sierra.cluster.partition.Member;
+import io.sierra.server.access.AccessOptions;
+import io.sierra.server.cli.CommandLineResult;
+import io.sierra.server.testing.RealCluster;
+import io.sierra.server.testing.RespClient;
+import io.sierra.storage.age.ClockWatch;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.FileDevice;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.SampledTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * After any fault of one file on one of three nodes, no node returns a wrong reply. The node heals,
+ * or the advice leads to a healthy cluster in which every node returns all events.
+ */
+@IntegrationTest
+@SampledTest
+final class ClusterNodeFileFaultTest {
+    private static final int NODES = 3;
+    private static final int FAULTY = 1;
+    private static final int LIMIT_SECONDS = 60;
+    private static final String EMPTY_THE_NODE = "with an empty data directory";
+    private static final ScrubOptions SCRUB =
+            new ScrubOptions(Duration.ZERO, 1L << 30, Duration.ofDays(1), Duration.ofMillis(50));
+
+    private final FeatureWorkload workload = new FeatureWorkload();
+
+    @TempDir Path home;
+
+    private RealCluster cluster;
+    private Path data;
+    private Operator operator;
+    private DirectorySnapshot snapshot;
+
+    @BeforeEach
+    void fillCluster() throws Exception {
+        Path live = home.resolve("live");
+        cluster = new RealCluster(live, NODES, NODES);
+        cluster.access =
+                node -> new AccessOptions(null, null, cluster.data(node).resolve("users.acl"), false);
+        data = cluster.data(FAULTY);
+        operator = new Operator(home, data);
+
+        cluster.store = FeatureWorkload.COMPACTING_STORE;
+        cluster.startAll();
+        try (RespClient client = cluster.connect(FAULTY)) {
+            workload.writeOldEvents(client);
+            FeatureWorkload.moveToColdStorage(cluster.node(FAULTY), data, live.resolve("cold"));
+        }
+        cluster.close();
+        cluster.store = FeatureWorkload.STORE;
+        cluster.startAll();
+        try (RespClient client = cluster.connect(FAULTY)) {
+            workload.writeNewEvents(client);
+            FeatureWorkload.beginMove(cluster.node(FAULTY), data, live.resolve("cold"));
+            workload.recordReplies(client);
+        }
+        cluster.close();
+        addFilesOfPastOperations();
+        snapshot = new DirectorySnapshot(live, home);
+    }
+
+    private void addFilesOfPastOperations() throws IOException {
+        operator.addFilesOfPastRecoveries();
+        for (int node = 0; node < NODES; node++) {
+            try (Device device = FileDevice.open(cluster.data(node))) {
+                new Resize(1, NODES).write(device);
+                new LostDisks(Set.of(new Member(2, 17))).write(device);
+                ClockWatch.noteLook(device, Instant.now(), List.of(1, 1));
+            }
+        }
+    }
+
+    @AfterEach
+    void stopCluster() {
+        cluster.close();
+    }
+
+    @TestFactory
+    Stream<DynamicTest> fault_neverCausesAWrongReply_andItsAdviceWorks() throws IOException {
+        return FileFault.select(data, 1, "FLIP cluster.json.*").stream()
+                .map(fault -> dynamicTest(fault.toString(), () -> survive(fault)));
+    }
+
+    private void survive(FileFault fault) throws Exception {
+        long start = System.nanoTime();
+        cluster.close();
+        snapshot.restore();
+        fault.apply(data, snapshot);
+        CommandLineResult verify = operator.run("verify");
+        System.out.printf("CASE %s: verify %d%n", fault, verify.exitCode());
+        cluster.start(0);
+        cluster.start(2);
+        try {
+            startFaultyNode();
+        } catch (IOException e) {
+            assertThat(verify.exitCode()).as("verify, although %s", e).isNotZero();
+            followAdviceOfStartup(String.valueOf(e.getMessage()));
+            startFaultyNode();
+        }
+        followAdviceUntilHealthy();
+        for (int node = 0; node < NODES; node++) {
+            try (RespClient client = cluster.connect(node)) {
+                assertThat(workload.errorsOfReads(client)).as("node %d", node).isEmpty();
+            }
+        }
+        try (RespClient client = cluster.connect(FAULTY)) {
+            workload.assertWritable(client);
+        }
+        System.out.printf("CASE took %d ms%n", (System.nanoTime() - start) / 1_000_000);
+    }
+
+    private void startFaultyNode() throws IOException {
+        cluster.start(FAULTY);
+        cluster.node(FAULTY).startScrub(SCRUB);
+    }
+
+    private void followAdviceOfStartup(String message) throws IOException {
+        System.out.println("CASE startup: " + message);
+        if (message.contains("cluster-lost.json is corrupt: copy the file from another node")) {
+            Files.copy(
+                    cluster.data(0).resolve("cluster-lost.json"),
+                    data.resolve("cluster-lost.json"),
+                    StandardCopyOption.REPLACE_EXISTING);
+        } else if (!operator.deleteAdvisedFiles(message)) {
+            assertThat(message).containsAnyOf(EMPTY_THE_NODE, "start with another directory");
+            snapshot.remove(data);
+        }
+    }
+
+    /** Returns once the status, the faulty node's reads and its {@code verify} show no problem. */
+    private void followAdviceUntilHealthy() throws Exception {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
+        for (String problem = nextProblem(); !problem.isEmpty(); problem = nextProblem()) {
+            assertThat(System.nanoTime() - deadline).as("%s", problem).isNegative();
+            if (problem.contains(EMPTY_THE_NODE)) {
+                System.out.println("CASE emptied: " + problem.replace('\n', '|'));
+                cluster.stop(FAULTY);
+                snapshot.remove(data);
+                startFaultyNode();
+            } else if (problem.contains("`ERETAIN CLOCK <today's date>`")) {
+                confirmClock();
+            } else if (Operator.advisesDeletion(problem)) {
+                cluster.stop(FAULTY);
+                var _ = operator.deleteAdvisedFiles(problem);
+                startFaultyNode();
+            } else {
+                Thread.sleep(100);
+            }
+        }
+    }
+
+    private String nextProblem() throws Exception {
+        CommandLineResult status =
+                CommandLineResult.of(
+                        home, "cluster", "status", "--address", cluster.address(FAULTY));
+        if (status.exitCode() != 0 || !status.out().contains("restart: ready")) {
+            return status.out() + status.err();
+        }
+        try (RespClient client = cluster.connect(FAULTY)) {
+            List<String> errors = workload.errorsOfReads(client);
+            if (!errors.isEmpty()) {
+                return errors.getFirst();
+            }
+        }
+        CommandLineResult verify = operator.run("verify");
+        return verify.exitCode() == 0 ? "" : verify.out() + verify.err();
+    }
+
+    private void confirmClock() throws IOException {
+        try (RespClient client = cluster.connect(FAULTY)) {
+            String today = LocalDate.now(ZoneOffset.UTC).toString();
+            assertThat(client.call("ERETAIN", "CLOCK", today)).doesNotStartWith("-");
+        }
+    }
+}
