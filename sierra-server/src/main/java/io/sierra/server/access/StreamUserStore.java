@@ -4,6 +4,7 @@ import static io.sierra.server.text.internal.ExceptionText.withoutClassNames;
 import static io.sierra.storage.read.internal.EventViews.nameOf;
 import static io.sierra.storage.read.internal.EventViews.payloadOf;
 
+import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
@@ -199,6 +200,10 @@ final class StreamUserStore implements UserStore {
     }
 
     private void readNewEvents(long watermark) throws IOException {
+        if (node.failureOf(partitionId) instanceof Failure.PartitionFailed failed) {
+            // The partition may look empty, which would leave only the open default user.
+            throw new PartitionFailedException(partitionId, failed.reason(), /* cause= */ null);
+        }
         var _ =
                 node.reader()
                         .scanStream(

@@ -156,12 +156,7 @@ public final class RealCluster implements AutoCloseable {
         running[index] =
                 new Running(
                         node,
-                        SierraServer.start(
-                                node,
-                                settings.toOptions(),
-                                settings.access,
-                                /* tls= */ null,
-                                settings.retention));
+RealServer.serve(node, settings));
     }
 
     /** Starts all nodes, and waits until every partition has all its replicas. */

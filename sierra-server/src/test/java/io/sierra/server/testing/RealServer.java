@@ -73,13 +73,22 @@ public final class RealServer implements ServerUnderTest {
                         settings.device.apply(FileDevice.open(directory)),
                         settings.clock,
                         settings.deadlines);
-        server =
-                SierraServer.start(
-                        node,
-                        settings.toOptions(),
-                        settings.access,
-                        /* tls= */ null,
-                        settings.retention);
+        server = serve(node, settings);
+    }
+
+    /** Starts a server for a node, and closes the node if that fails. */
+    static SierraServer serve(LocalNode node, TestServer.Settings settings) throws IOException {
+        try {
+            return SierraServer.start(
+                    node,
+                    settings.toOptions(),
+                    settings.access,
+                    /* tls= */ null,
+                    settings.retention);
+        } catch (IOException | RuntimeException e) {
+            node.close();
+            throw e;
+        }
     }
 
     public static RealServer withLongSegments() throws IOException {

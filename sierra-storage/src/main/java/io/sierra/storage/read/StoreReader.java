@@ -201,11 +201,14 @@ public final class StoreReader implements EventReader {
         }
         int count = partitioning.partitionCount();
         for (int i = 0; i < count; i++) {
-            int partitionId = (firstPartitionId + i) % count;
-            String found = offlineReason.apply(partitionId);
-            if (found != null) {
-                throw new PartitionFailedException(partitionId, found, null);
-            }
+            requireOnline((firstPartitionId + i) % count);
+        }
+    }
+
+    private void requireOnline(int partitionId) throws PartitionFailedException {
+        String found = offlineReason.apply(partitionId);
+        if (found != null) {
+            throw new PartitionFailedException(partitionId, found, null);
         }
     }
 
@@ -226,6 +229,7 @@ public final class StoreReader implements EventReader {
                                                 && !cursor.isExpired();
                         boolean found = bucket.find(id, hint, wanted, cursor);
                         if (found) {
+                            requireOnline(cursor.partitionId()); // or a tombstone may be missing
                             visitor.onEvent(cursor);
                             if (cursor.partitionId() == partitioning.partitionNamedBy(id)) {
                                 bucket.cache().offer(cursor); // no other partition takes precedence

@@ -153,13 +153,21 @@ final class FeatureWorkload {
             String reply = callPatiently(client, read.getKey(), errors.isEmpty());
             if (reply.startsWith("-")) {
                 errors.add(read.getKey() + ": " + reply.strip());
-            } else if (!reply.equals(read.getValue())) {
+            } else if (reply.contains("DAYS policies are paused")) {
+                errors.add(reply);
+            } else if (!withoutStatistics(reply).equals(withoutStatistics(read.getValue()))) {
                 throw new AssertionError(
                         "wrong reply to %s: expected %.900s but got %.900s"
-                                .formatted(read.getKey(), read.getValue(), reply));
+                                .formatted(read.getKey(), read.getValue(), reply)
+                                .replace("\r\n", " "));
             }
         }
         return errors;
+    }
+
+    /** Cuts off the figures of ERETAIN, which a background task collects after startup. */
+    private static String withoutStatistics(String reply) {
+        return reply.split("\r\noldest\r\n", -1)[0];
     }
 
     /** Checks that every partition accepts an append, and that no version is reused. */

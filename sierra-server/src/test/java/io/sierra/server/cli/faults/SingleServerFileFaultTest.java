@@ -76,8 +76,9 @@ final class SingleServerFileFaultTest {
             assertThat(verify.exitCode()).as("verify, although %s", errors.getFirst()).isNotZero();
         }
         verify = operator.run("verify");
-        if (verify.exitCode() != 0) {
-            followAdvice(verify.out() + verify.err());
+        String findings = verify.exitCode() == 0 ? "" : verify.out() + verify.err();
+        if (!errors.isEmpty() || !findings.isEmpty()) {
+            followAdvice(findings.isEmpty() ? errors.getFirst() : findings);
             assertSuccess(operator.run("verify"));
         }
         try (RealServer server = start(FeatureWorkload.STORE);
@@ -108,7 +109,7 @@ final class SingleServerFileFaultTest {
         if (operator.deleteAdvisedFiles(findings)) {
             return;
         }
-        if (findings.contains("`ERETAIN CLOCK <today's date>`")) {
+        if (findings.contains("ERETAIN CLOCK")) {
             try (RealServer server = start(FeatureWorkload.STORE);
                     RespClient client = new RespClient(server.address())) {
                 String today = LocalDate.now(ZoneOffset.UTC).toString();
