@@ -153,10 +153,7 @@ public final class RealCluster implements AutoCloseable {
         settings.maxConnections = 1_000;
         settings.memberTimeoutMillis = memberTimeoutMillis;
         settings.access = access.apply(index);
-        running[index] =
-                new Running(
-                        node,
-RealServer.serve(node, settings));
+        running[index] = new Running(node, RealServer.serve(node, settings));
     }
 
     /** Starts all nodes, and waits until every partition has all its replicas. */

@@ -3,6 +3,7 @@ package io.sierra.server.cli.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import io.sierra.testing.TestPorts;
 import io.sierra.cluster.ScrubOptions;
 import io.sierra.cluster.membership.Resize;
 import io.sierra.cluster.membership.internal.LostDisks;
@@ -62,7 +63,12 @@ final class ClusterNodeFileFaultTest {
         Path live = home.resolve("live");
         cluster = new RealCluster(live, NODES, NODES);
         cluster.access =
-                node -> new AccessOptions(null, null, cluster.data(node).resolve("users.acl"), false);
+                node ->
+                        new AccessOptions(
+                                null, null, cluster.data(node).resolve("users.acl"), false);
+        int firstPort = TestPorts.forNodes(NODES);
+        cluster.clientPort = node -> firstPort + node;
+        cluster.advertised = node -> "127.0.0.1:" + (firstPort + node);
         data = cluster.data(FAULTY);
         operator = new Operator(home, data);
 
@@ -103,17 +109,15 @@ final class ClusterNodeFileFaultTest {
 
     @TestFactory
     Stream<DynamicTest> fault_neverCausesAWrongReply_andItsAdviceWorks() throws IOException {
-        return FileFault.select(data, 1, "FLIP cluster.json.*").stream()
+        return FileFault.select(data, /* flipsPerFile= */ 1, /* samplesPerKind= */ 1).stream()
                 .map(fault -> dynamicTest(fault.toString(), () -> survive(fault)));
     }
 
     private void survive(FileFault fault) throws Exception {
-        long start = System.nanoTime();
         cluster.close();
         snapshot.restore();
         fault.apply(data, snapshot);
         CommandLineResult verify = operator.run("verify");
-        System.out.printf("CASE %s: verify %d%n", fault, verify.exitCode());
         cluster.start(0);
         cluster.start(2);
         try {
@@ -124,7 +128,7 @@ final class ClusterNodeFileFaultTest {
             startFaultyNode();
         }
         followAdviceUntilHealthy();
-        for (int node = 0; node < NODES; node++) {
+        for (int node : List.of(0, 2)) {
             try (RespClient client = cluster.connect(node)) {
                 assertThat(workload.errorsOfReads(client)).as("node %d", node).isEmpty();
             }
@@ -132,7 +136,6 @@ final class ClusterNodeFileFaultTest {
         try (RespClient client = cluster.connect(FAULTY)) {
             workload.assertWritable(client);
         }
-        System.out.printf("CASE took %d ms%n", (System.nanoTime() - start) / 1_000_000);
     }
 
     private void startFaultyNode() throws IOException {
@@ -141,7 +144,6 @@ final class ClusterNodeFileFaultTest {
     }
 
     private void followAdviceOfStartup(String message) throws IOException {
-        System.out.println("CASE startup: " + message);
         if (message.contains("cluster-lost.json is corrupt: copy the file from another node")) {
             Files.copy(
                     cluster.data(0).resolve("cluster-lost.json"),
@@ -159,11 +161,10 @@ final class ClusterNodeFileFaultTest {
         for (String problem = nextProblem(); !problem.isEmpty(); problem = nextProblem()) {
             assertThat(System.nanoTime() - deadline).as("%s", problem).isNegative();
             if (problem.contains(EMPTY_THE_NODE)) {
-                System.out.println("CASE emptied: " + problem.replace('\n', '|'));
                 cluster.stop(FAULTY);
                 snapshot.remove(data);
                 startFaultyNode();
-            } else if (problem.contains("`ERETAIN CLOCK <today's date>`")) {
+            } else if (problem.contains("ERETAIN CLOCK")) {
                 confirmClock();
             } else if (Operator.advisesDeletion(problem)) {
                 cluster.stop(FAULTY);

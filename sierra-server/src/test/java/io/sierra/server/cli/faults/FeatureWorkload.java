@@ -109,13 +109,17 @@ final class FeatureWorkload {
         byte[] bytes = new byte[5_000];
         for (int i = 0; i < count * 13; i++) {
             random.nextBytes(bytes);
-            append(client, "s-bulk{%s}".formatted(TAGS.get(i % 2 * 2)), HexFormat.of().formatHex(bytes));
+            append(
+                    client,
+                    "s-bulk{%s}".formatted(TAGS.get(i % 2 * 2)),
+                    HexFormat.of().formatHex(bytes));
         }
     }
 
     private void append(RespClient client, String stream, String payload) throws Exception {
         String name = payload.length() < 10 ? "Small" : "Large";
-        RespReply reply = RespReply.parse(call(client, "EAPPEND %s %s %s".formatted(stream, name, payload)));
+        RespReply reply =
+                RespReply.parse(call(client, "EAPPEND %s %s %s".formatted(stream, name, payload)));
         long version = reply.get("stream_version").number();
         lastVersions.put(stream, version);
         if (version % 8 == 0) {

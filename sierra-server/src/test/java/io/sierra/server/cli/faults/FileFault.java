@@ -19,9 +19,8 @@ import java.util.stream.Stream;
  * @param path relative to the data directory
  * @param seed selects the flipped bit
  */
-record FileFault(Kind kind, String path, long seed) {
+record FileFault(Kind kind, String path, int seed) {
     private static final long SEED = Long.getLong("sierra.seed", 1);
-    private static final int FLIPS_PER_FILE = 2;
 
     enum Kind {
         DELETE,
@@ -30,12 +29,13 @@ record FileFault(Kind kind, String path, long seed) {
     }
 
     /**
-     * Returns all faults of a directory in the exhaustive tier, and a sample otherwise. The property
-     * {@code sierra.faults}, a regular expression, selects faults by name instead.
+     * Returns all faults of a directory in the exhaustive tier, and a sample otherwise. The
+     * property {@code sierra.faults}, a regular expression, selects faults by name instead.
      */
-    static List<FileFault> select(Path directory, int samplesPerKind, String... alwaysSampled)
+    static List<FileFault> select(
+            Path directory, int flipsPerFile, int samplesPerKind, String... alwaysSampled)
             throws IOException {
-        List<FileFault> all = allIn(directory);
+        List<FileFault> all = allIn(directory, flipsPerFile);
         String names = System.getProperty("sierra.faults", TestScale.sampled("", ".*"));
         if (!names.isEmpty()) {
             return all.stream().filter(fault -> fault.toString().matches(names)).toList();
@@ -47,12 +47,15 @@ record FileFault(Kind kind, String path, long seed) {
         }
         for (String name : alwaysSampled) {
             sample.add(
-                    all.stream().filter(it -> it.toString().matches(name)).findFirst().orElseThrow());
+                    all.stream()
+                            .filter(it -> it.toString().matches(name))
+                            .findFirst()
+                            .orElseThrow());
         }
         return sample;
     }
 
-    private static List<FileFault> allIn(Path directory) throws IOException {
+    private static List<FileFault> allIn(Path directory, int flipsPerFile) throws IOException {
         Random random = new Random(SEED);
         List<FileFault> faults = new ArrayList<>();
         try (Stream<Path> paths = Files.walk(directory)) {
@@ -63,7 +66,7 @@ record FileFault(Kind kind, String path, long seed) {
                     faults.add(new FileFault(Kind.EMPTY, path, 0));
                 } else if (Files.size(file) > 0) {
                     faults.add(new FileFault(Kind.EMPTY, path, 0));
-                    for (int i = 0; i < FLIPS_PER_FILE; i++) {
+                    for (int i = 0; i < flipsPerFile; i++) {
                         faults.add(new FileFault(Kind.FLIP, path, random.nextInt(1 << 30)));
                     }
                 }
@@ -79,7 +82,7 @@ record FileFault(Kind kind, String path, long seed) {
             case EMPTY -> empty(file, snapshot);
             case FLIP -> {
                 byte[] bytes = Files.readAllBytes(file);
-                int bit = (int) (seed % (bytes.length * Byte.SIZE));
+                int bit = seed % (bytes.length * Byte.SIZE);
                 bytes[bit / Byte.SIZE] ^= (byte) (1 << (bit % Byte.SIZE));
                 Files.write(file, bytes);
             }

@@ -18,7 +18,8 @@ import java.util.regex.Pattern;
 record Operator(Path home, Path data) {
     private static final Pattern DELETE =
             Pattern.compile(
-                    "(/\\S+) is corrupt: (stop the server and |the server ignores the file, and you can )?delete");
+                    "(/\\S+) is corrupt: (stop the server and |the server ignores the file, and you"
+                            + " can )?delete");
 
     CommandLineResult run(String command, String... options) {
         return CommandLineResult.onStore(home, data.toString(), command, options);

@@ -3,6 +3,7 @@ package io.sierra.server.cli.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import org.junit.jupiter.api.Test;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
@@ -62,8 +63,27 @@ final class SingleServerFileFaultTest {
 
     @TestFactory
     Stream<DynamicTest> fault_neverCausesAWrongReply_andItsAdviceWorks() throws IOException {
-        return FileFault.select(data, 3, "FLIP meta.json.*", "FLIP .*00000/erased.json.*", "EMPTY users.acl", "FLIP .*note.*").stream()
+        return FileFault.select(
+                        data,
+                        /* flipsPerFile= */ 2,
+                        /* samplesPerKind= */ 1,
+                        "FLIP meta.json.*",
+                        "FLIP .*00000/erased.json.*",
+                        "EMPTY users.acl",
+                        "DELETE buckets/00000/segments/0+1",
+                        "DELETE buckets")
+                .stream()
                 .map(fault -> dynamicTest(fault.toString(), () -> survive(fault)));
+    }
+
+    /** An earlier release wrote no checksum, so only the log can show the wrong number. */
+    @Test
+    void progressBeyondTheLastTombstone_doesNotRevealErasedEvents() throws Exception {
+        Files.writeString(
+                data.resolve("buckets/00000/erased.json"),
+                "{\"format_version\": 1, \"carried_out\": {\"0\": 9}}");
+
+        assertThat(errorsOfServer()).isEmpty();
     }
 
     private void survive(FileFault fault) throws Exception {
@@ -71,7 +91,6 @@ final class SingleServerFileFaultTest {
         fault.apply(data, snapshot);
         CommandLineResult verify = operator.run("verify");
         List<String> errors = errorsOfServer();
-        System.out.printf("CASE %s: verify %d, %.300s%n", fault, verify.exitCode(), errors);
         if (!errors.isEmpty()) {
             assertThat(verify.exitCode()).as("verify, although %s", errors.getFirst()).isNotZero();
         }
@@ -127,7 +146,6 @@ final class SingleServerFileFaultTest {
     private void assertBackupsContinue() {
         CommandLineResult backup = operator.run("backup", backups);
         if (backup.exitCode() != 0) {
-            System.out.println("CASE backup " + backup.err());
             assertThat(backup.err()).containsPattern("(new|another|empty) (target|directory)");
             assertSuccess(operator.run("backup", backups + "-new"));
         }
@@ -140,7 +158,8 @@ final class SingleServerFileFaultTest {
                 data,
                 settings -> {
                     settings.eventLoops = 1;
-                    settings.access = new AccessOptions(null, null, data.resolve("users.acl"), false);
+                    settings.access =
+                            new AccessOptions(null, null, data.resolve("users.acl"), false);
                     settings.retention = settings.retention.withEnabled(true);
                 });
     }

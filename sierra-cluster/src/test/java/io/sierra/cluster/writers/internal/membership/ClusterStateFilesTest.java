@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import io.sierra.cluster.partition.LogPoint;
+import io.sierra.cluster.membership.internal.ClusterStateFile;
+import io.sierra.cluster.membership.RemovedReplicas;
 import io.sierra.storage.io.internal.ChecksummedFile;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.membership.Release;
@@ -69,6 +72,24 @@ final class ClusterStateFilesTest {
                 .isThrownBy(() -> LostDisks.read(disk))
                 .withMessage(
                         disk.describe(LOST_DISKS) + " is corrupt: copy the file from another node");
+    }
+
+    @Test
+    void floors_thatAreCorruptOrLost_stopTheNode() throws IOException {
+        String path = ClusterStateFile.REMOVED_REPLICAS;
+        assertThat(new RemovedReplicas().save(disk, CLUSTER, Map.of(3, new LogPoint(2, 17))))
+                .isTrue();
+
+        corrupt(path);
+        assertThatIOException()
+                .isThrownBy(() -> new RemovedReplicas().load(disk, CLUSTER))
+                .withMessageContainingAll("is corrupt", "with an empty data directory");
+        disk.delete(path);
+        assertThatIOException()
+                .isThrownBy(() -> new RemovedReplicas().load(disk, CLUSTER))
+                .withMessageContainingAll("is missing", "delete cluster-removed-replicas.*");
+        disk.delete(ClusterStateFile.FLOORS_MARK);
+        new RemovedReplicas().load(disk, CLUSTER);
     }
 
     @Test
