@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 
 /**
  * Fills a small store that uses every feature, and remembers the replies to reads that together use
- * every file. Bucket 0 gets several segments, and bucket 1 only one.
+ * every file. Bucket 0 gets several segments, and bucket 1 only two.
  */
 final class FeatureWorkload {
     static final StoreOptions STORE =
