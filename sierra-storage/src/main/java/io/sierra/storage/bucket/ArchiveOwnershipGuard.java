@@ -35,12 +35,13 @@ final class ArchiveOwnershipGuard {
      * @param remedy advice in the error message, for a server that runs on a copy of the owner
      */
     static void require(Device store, Device directory, String remedy) throws IOException {
-        String ours = of(store);
         String owner = read(directory);
-        if (owner == null
-                || (!owner.equals(ours) && hasMovedBeforeStart(store, directory, owner))) {
-            write(directory, ours);
-        } else if (!owner.equals(ours)) {
+        if (owner != null && isOwner(store, owner)) {
+            return;
+        }
+        if (owner == null || hasMovedBeforeStart(store, directory, owner)) {
+            write(directory, of(store));
+        } else {
             throw new IOException(
                     ("the archived files in %s belong to another data directory (%s), so this"
                          + " server will not erase events in them. If that directory is permanently"
@@ -51,6 +52,11 @@ final class ArchiveOwnershipGuard {
                                     directory.describe(ArchiveOwnerFile.NAME),
                                     remedy));
         }
+    }
+
+    private static boolean isOwner(Device store, String owner) throws IOException {
+        String identity = owner.substring(0, owner.length() - 1); // without the line break
+        return store.hasIdentity(ArchiveOwnerFile.IDENTIFIED, identity);
     }
 
     private static boolean hasMovedBeforeStart(Device store, Device directory, String owner)
@@ -66,7 +72,7 @@ final class ArchiveOwnershipGuard {
         try {
             // The real path differs if a move has left a symbolic link.
             return path.isPresent()
-                    && of(store.outside(path.get().toRealPath().toString())).equals(owner);
+                    && isOwner(store.outside(path.get().toRealPath().toString()), owner);
         } catch (NoSuchFileException | AccessDeniedException _) {
             return false; // root may have restored into a directory that no server can use
         }

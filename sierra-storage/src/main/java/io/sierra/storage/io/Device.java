@@ -122,6 +122,12 @@ public interface Device extends AutoCloseable {
         return describe(directory);
     }
 
+    /** Returns true if an earlier result of {@link #identityOf} still identifies a directory. */
+    @Internal
+    default boolean hasIdentity(String directory, String identity) throws IOException {
+        return identityOf(directory).equals(identity);
+    }
+
     /**
      * Returns a number that changes when a file is replaced or modified, but not at a restart. Does
      * not follow a link.

@@ -299,12 +299,32 @@ public final class FileDevice implements Device {
     /** Identifies a directory without its device number, which may change at a reboot. */
     @Override
     public String identityOf(String path) throws IOException {
+        return identityBeforeTime(path)
+                + Files.readAttributes(resolveDirectory(path), BasicFileAttributes.class)
+                        .creationTime();
+    }
+
+    /**
+     * Ignores the time on a file system without birth times. Java then reports the modification
+     * time, which any foreign file changes, and which most copies preserve anyway.
+     */
+    @Internal
+    @Override
+    public boolean hasIdentity(String path, String identity) throws IOException {
         Path found = resolveDirectory(path);
-        return "%s, inode %s, made at %s"
+        BasicFileAttributes attributes = Files.readAttributes(found, BasicFileAttributes.class);
+        boolean lacksBirthTime = attributes.creationTime().equals(attributes.lastModifiedTime());
+        return lacksBirthTime && hasInodes(found)
+                ? identity.startsWith(identityBeforeTime(path))
+                : identity.equals(identityOf(path));
+    }
+
+    private String identityBeforeTime(String path) throws IOException {
+        Path found = resolveDirectory(path);
+        return "%s, inode %s, made at "
                 .formatted(
                         describe(path),
-                        hasInodes(found) ? Files.getAttribute(found, "unix:ino") : "unknown",
-                        Files.readAttributes(found, BasicFileAttributes.class).creationTime());
+                        hasInodes(found) ? Files.getAttribute(found, "unix:ino") : "unknown");
     }
 
     /** Combines the inode, the length and the modification time. */

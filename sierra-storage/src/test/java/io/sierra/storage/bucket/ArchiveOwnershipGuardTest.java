@@ -10,6 +10,8 @@ import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,6 +52,33 @@ final class ArchiveOwnershipGuardTest {
             Files.createDirectory(home.resolve("restored"));
             require("started", cold);
         }
+    }
+
+    @Test
+    void withoutBirthTimes_aModifiedDirectoryStaysTheOwner_butItsCopyDoesNot() throws IOException {
+        try (Device cold = FileDevice.open(home.resolve("cold"))) {
+            require("store", cold);
+            Path owner = home.resolve("cold").resolve(ArchiveOwnerFile.NAME);
+            String earlier =
+                    Files.readString(owner).replaceAll("made at .*", "made at " + Instant.EPOCH);
+            Files.writeString(owner, earlier);
+            Path buckets = home.resolve("store").resolve(ArchiveOwnerFile.IDENTIFIED);
+
+            hideBirthTime(buckets);
+            require("store", cold);
+
+            Files.move(buckets, home.resolve("original"));
+            hideBirthTime(Files.createDirectory(buckets));
+            assertThatThrownBy(() -> require("store", cold))
+                    .hasMessageContaining("another data directory");
+        }
+    }
+
+    /** Makes both times equal, as a file system without birth times reports them. */
+    private static void hideBirthTime(Path directory) throws IOException {
+        Files.setLastModifiedTime(
+                directory,
+                Files.readAttributes(directory, BasicFileAttributes.class).creationTime());
     }
 
     private void restore(String directory, Device cold) throws IOException {
