@@ -3,6 +3,7 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.backup.Backup;
@@ -17,6 +18,7 @@ import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.repair.RepairPlanner;
+import io.sierra.storage.repair.RepairReport;
 import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.ScaledTest;
@@ -175,6 +177,20 @@ final class MissingBucketTest {
         RepairRun.carryOut(store, plan, NOON, _ -> {});
 
         assertContinuesAfterLoss(disk, List.of());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void acceptedLoss_warnsOfLostErasuresAndUsers(int bucketId) throws IOException {
+        BucketSwap.deleteTree(disk, SegmentId.bucketDirectory(bucketId));
+
+        StoreFiles store = StoreFiles.open(disk);
+        RepairPlan plan = RepairPlanner.plan(store, Optional.empty(), Optional.of(NOON), _ -> {});
+
+        String report = String.join("\n", new RepairReport(store, plan).lines());
+        int ofUsers = store.partitioning().partitionOf(OwnStreams.USERS.defaultPartitionKey());
+        assertThat(report).contains("repeat recent erasures");
+        assertThat(report.contains("user accounts")).isEqualTo(bucketId == ofUsers);
     }
 
     @Test

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.sierra.protocol.id.OwnStreams;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.check.Finding;
 import io.sierra.storage.check.Finding.Loss;
@@ -34,6 +35,7 @@ public final class RepairReport {
     private final List<String> indexes = new ArrayList<>();
     private final RepairPlan plan;
     private final String metaFile;
+    private final int usersPartitionId;
 
     /** A replaced byte range of a file; {@code end} is exclusive. */
     private record ReplacedRange(
@@ -64,6 +66,8 @@ public final class RepairReport {
     public RepairReport(StoreFiles store, RepairPlan plan) {
         this.plan = plan;
         this.metaFile = store.describe(MetaFile.PATH);
+        this.usersPartitionId =
+                store.partitioning().partitionOf(OwnStreams.USERS.defaultPartitionKey());
         for (SegmentRepair segment : plan.segments()) {
             String file = store.describe(segment.id().dataFile());
             for (SegmentPatch patch : segment.patches()) {
@@ -136,6 +140,15 @@ public final class RepairReport {
             lines.add(
                     "the lost stream versions in partitions %s are unknown: new events may reuse versions that were lost at the end of a stream"
                             .formatted(unknown));
+            lines.add(
+                    "erasures in these partitions may be lost too, which makes the erased events"
+                        + " readable again: repeat recent erasures");
+        }
+        if (unknown.contains(usersPartitionId)) {
+            lines.add(
+                    "user accounts and passwords may be lost, which can leave the server without a"
+                        + " password: start the server with SIERRA_ACCESS_PASSWORD, and check ACL"
+                        + " LIST");
         }
         for (Finding finding : plan.lost()) {
             lines.add("LOST: " + finding.problem());
