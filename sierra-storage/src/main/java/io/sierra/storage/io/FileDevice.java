@@ -314,9 +314,10 @@ public final class FileDevice implements Device {
         Path found = resolveDirectory(path);
         BasicFileAttributes attributes = Files.readAttributes(found, BasicFileAttributes.class);
         boolean lacksBirthTime = attributes.creationTime().equals(attributes.lastModifiedTime());
-        return lacksBirthTime && hasInodes(found)
-                ? identity.startsWith(identityBeforeTime(path))
-                : identity.equals(identityOf(path));
+        if (lacksBirthTime && hasInodes(found)) {
+            return identity.startsWith(identityBeforeTime(path));
+        }
+        return identity.equals(identityOf(path));
     }
 
     private String identityBeforeTime(String path) throws IOException {
