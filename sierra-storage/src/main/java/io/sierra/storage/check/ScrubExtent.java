@@ -26,10 +26,12 @@ record ScrubExtent(StoreFiles files, @Nullable IntFunction<DurableEnd> durableEn
         if (id.segmentNumber() < durable.segmentNumber()) {
             return with(listed, Kind.SEALED, files.dataEnd(id));
         }
-        boolean isDurable = id.segmentNumber() == durable.segmentNumber();
-        return isDurable && files.device().exists(id.dataFile())
+        if (id.segmentNumber() > durable.segmentNumber()) {
+            return with(listed, Kind.NOT_BEGUN, SegmentFile.UNKNOWN_END);
+        }
+        return files.device().exists(id.dataFile())
                 ? with(listed, Kind.OPEN, durable.fileOffset())
-                : with(listed, Kind.NOT_BEGUN, SegmentFile.UNKNOWN_END);
+                : with(listed, Kind.MISSING, SegmentFile.UNKNOWN_END);
     }
 
     /** Returns true if the writer may have added frames after the part that {@link #of} chose. */

@@ -142,7 +142,7 @@ public final class RepairReport {
                             .formatted(unknown));
             lines.add(
                     "erasures in these partitions may be lost too, which makes the erased events"
-                        + " readable again: repeat recent erasures");
+                            + " readable again: repeat recent erasures");
         }
         if (unknown.contains(usersPartitionId)) {
             lines.add(

@@ -3,10 +3,14 @@ package io.sierra.server.cli.store;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.ScrubOptions;
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
 import io.sierra.storage.StoreOptions;
@@ -125,6 +129,21 @@ final class ScrubOfOpenSegmentTest {
             assertThat(server.node().reader().watermark(PARTITION)).isGreaterThanOrEqualTo(EVENTS);
             scrub(server.node());
             assertThat(server.node().scrubStatus().findings()).isZero();
+        }
+    }
+
+    @Test
+    void deletedOpenSegment_isReported_andGetsNoFurtherAppends() throws IOException {
+        try (RealServer server = start()) {
+            fill(server);
+            Files.delete(home.resolve("data/buckets/00000/segments/0000000000/data.evts"));
+
+            scrub(server.node());
+
+            assertThat(server.node().scrubStatus().lastFinding()).contains("is missing");
+            Command.Append append = new Command.Append(KEY, NewEvent.of("order", "Changed", ""));
+            assertThat(BlockingAppend.to(server.node(), append))
+                    .isInstanceOf(AppendResult.Refused.class);
         }
     }
 
