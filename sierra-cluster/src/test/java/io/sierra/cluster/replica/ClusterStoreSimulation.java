@@ -247,9 +247,9 @@ final class ClusterStoreSimulation {
         hasLostDisk = true; // each round may lose a disk
         new SimulatedHealers(world, network, servers).start();
         stopFaults();
-        for (int round = world.random().nextInt(3); round >= 0; round--) {
+        for (int round = world.random().nextInt(1, 3); round >= 0; round--) {
             await("all copies are there", this::incomplete);
-            loseFilesWhileReplicaLags();
+            loseFilesWhileReplicaLags(/* losesBucket= */ round == 1);
         }
         requireProgress();
         settle();
@@ -261,7 +261,7 @@ final class ClusterStoreSimulation {
      * Damages a node, and leaves it alone with a node that lacks acknowledged events. If the
      * damaged node still voted, the lagging node would lead.
      */
-    private void loseFilesWhileReplicaLags() throws IOException {
+    private void loseFilesWhileReplicaLags(boolean losesBucket) throws IOException {
         List<SimulatedServer> others = new ArrayList<>(members());
         Collections.shuffle(others, world.random());
         LostFileScenario loss = new LostFileScenario(world, others.removeLast());
@@ -269,7 +269,7 @@ final class ClusterStoreSimulation {
         lagging.hold();
         requireProgress();
         others.forEach(SimulatedServer::hold);
-        loss.damageAndStart();
+        loss.damageAndStart(losesBucket);
         lagging.startNow();
         pass(40 * STEP);
 

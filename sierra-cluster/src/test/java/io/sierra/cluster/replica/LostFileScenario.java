@@ -32,10 +32,9 @@ final class LostFileScenario {
     }
 
     /** Stops the node, damages its data directory, and starts the node if possible. */
-    void damageAndStart() throws IOException {
+    void damageAndStart(boolean losesBucket) throws IOException {
         server.hold();
         MemoryDevice disk = server.disk().copy(); // the damage is durable
-        boolean losesBucket = world.isOneIn(2);
         if (losesBucket) {
             loseBucket(disk);
         }
