@@ -505,7 +505,13 @@ public final class UndoneErasures {
             BackupTarget holder, BackupManifest backup, Visitor visitor, Consumer<String> problems)
             throws IOException {
         for (SegmentCopy copy : backup.segments()) {
-            if (copy.file().isEmpty() || holder.lengthOf(copy.file()) < 0) {
+            if (copy.file().isEmpty()) {
+                problems.accept(
+                        "backup %s lacks segment %d of bucket %d"
+                                .formatted(backup.id(), copy.segmentNumber(), copy.bucketId()));
+                continue;
+            }
+            if (holder.lengthOf(copy.file()) < 0) {
                 problems.accept(holder.describe(copy) + " is missing");
                 continue;
             }

@@ -27,6 +27,11 @@ final class SharedHistory {
     private static final String PATH = TombstoneSpool.PATH + "-fingerprints";
     private static final int PAGE_EVENTS = 256;
 
+    /** Space is allocated in extents, because an accepted loss can skip trillions of sequences. */
+    private static final int EXTENT_EVENTS = 1 << 16;
+
+    private record Extent(int partitionId, long number) {}
+
     private record Page(long offset, ByteBuffer fingerprints) {}
 
     private interface EventVisitor {
@@ -39,7 +44,7 @@ final class SharedHistory {
     /** By partition: the events from this sequence on are not shared. */
     private final long[] distinctStarts;
 
-    private final long[] firstPages;
+    private final Map<Extent, Long> extentOffsets = new HashMap<>();
     private final Map<Integer, Page> pages = new HashMap<>();
 
     /** Compares the backups. The base is incomplete in the partitions {@code lagging}. */
@@ -53,11 +58,9 @@ final class SharedHistory {
         int count = restored.store().partitionCount();
         sharedEnds = new long[count];
         distinctStarts = new long[count];
-        firstPages = new long[count + 1];
         PartitionHeads ours = new PartitionHeads(restored);
         PartitionHeads theirs = new PartitionHeads(base);
         for (int id = 0; id < count; id++) {
-            firstPages[id + 1] = firstPages[id] + Math.ceilDiv(ours.endOf(id), PAGE_EVENTS);
             distinctStarts[id] =
                     Math.min(
                             ours.endOf(id),
@@ -128,7 +131,7 @@ final class SharedHistory {
 
     /** Returns a buffer at the position of an event's fingerprint, which is 0 without the event. */
     private ByteBuffer slot(DeviceFile file, int partitionId, long sequence) throws IOException {
-        long offset = (firstPages[partitionId] + sequence / PAGE_EVENTS) * PAGE_EVENTS * Long.BYTES;
+        long offset = pageOffset(partitionId, sequence);
         Page page = pages.get(partitionId);
         if (page == null || page.offset != offset) {
             if (page != null) {
@@ -139,6 +142,15 @@ final class SharedHistory {
             pages.put(partitionId, page);
         }
         return page.fingerprints.position((int) (sequence % PAGE_EVENTS) * Long.BYTES);
+    }
+
+    private long pageOffset(int partitionId, long sequence) {
+        long nextExtent = (long) extentOffsets.size() * EXTENT_EVENTS * Long.BYTES;
+        long extent =
+                extentOffsets.computeIfAbsent(
+                        new Extent(partitionId, sequence / EXTENT_EVENTS), _ -> nextExtent);
+        long page = sequence % EXTENT_EVENTS / PAGE_EVENTS;
+        return extent + page * PAGE_EVENTS * Long.BYTES;
     }
 
     boolean includes(int partitionId, long sequence) {
