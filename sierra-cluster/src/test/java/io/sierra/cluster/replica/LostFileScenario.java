@@ -48,7 +48,7 @@ final class LostFileScenario {
             if (damagedFiles.stream().noneMatch(String.valueOf(e.getMessage())::contains)) {
                 throw e;
             }
-            world.note("node %d refuses to start: %s", server.index(), e.getMessage());
+            world.note("node %d refuses to start: %s", server.index(), e);
             hasRefusedToStart = true;
             server.hold();
         }

@@ -146,6 +146,21 @@ final class CorruptionAdviceTest {
         assertThat(startAndFollow()).hasSize(nodes).allMatch(it -> it.contains(LOSSLESS));
     }
 
+    @Test
+    @LongRunningTest
+    void bucketThatAllNodesLose_returnsFromTheBackupOfOneNode() throws Exception {
+        prepare();
+        Path backup = home.resolve("backup");
+        assertThat(cluster.runOnData(1, "backup " + backup).exitCode()).isZero();
+        for (int node : cluster.allNodes()) {
+            cluster.deleteBucket(node, 0);
+        }
+        assertThat(cluster.runOnData(1, "repair --yes --from " + backup).out())
+                .contains("any later data is not in the given backups");
+
+        assertThat(startAndFollow().getFirst()).contains("has no intact replica");
+    }
+
     /** Each node that keeps its data is the only survivor of the other node's missing bucket. */
     @Test
     @LongRunningTest
