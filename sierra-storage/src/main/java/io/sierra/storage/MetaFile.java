@@ -1,9 +1,5 @@
 package io.sierra.storage;
 
-import io.sierra.storage.internal.ChecksumUpgrade;
-import io.sierra.storage.io.internal.CorruptFileException;
-import io.sierra.storage.io.internal.ChecksummedFile;
-import java.util.Arrays;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSetter;
@@ -18,13 +14,17 @@ import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.bucket.internal.CreatedBuckets;
+import io.sierra.storage.internal.ChecksumUpgrade;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.internal.ChecksummedFile;
+import io.sierra.storage.io.internal.CorruptFileException;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;

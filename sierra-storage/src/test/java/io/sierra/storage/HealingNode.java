@@ -2,7 +2,6 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.bucket.internal.ArchiveTiming;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
@@ -10,6 +9,7 @@ import io.sierra.storage.bucket.BucketReopening;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.ReplicatedLogs;
 import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.internal.ArchiveTiming;
 import io.sierra.storage.healing.internal.Donors;
 import io.sierra.storage.healing.internal.EntryDonor;
 import io.sierra.storage.healing.internal.HealingContext;

@@ -3,7 +3,6 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.storage.io.internal.ChecksummedFile;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
@@ -11,6 +10,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.io.internal.ChecksummedFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -4,10 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.protocol.id.OwnStreams;
-import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.backup.Backup;
 import io.sierra.storage.backup.BackupListener;
+import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.bucket.internal.BucketSwap;
 import io.sierra.storage.bucket.internal.CreatedBuckets;
@@ -51,13 +52,18 @@ final class MissingBucketTest {
             store.append(0, "intact");
             fillUpTo(store, 3);
         }
-        try (BackupTarget backups =
-                BackupTarget.openOrCreate(target, MetaFile.read(disk).storeId())) {
-            Backup.make(StoreFiles.open(disk), backups, BackupListener.NONE, () -> NOON);
-        }
+        backUp(NOON);
         backedUp = payloads;
         try (TestStore store = new TestStore(OPTIONS, disk)) {
             fillUpTo(store, 6);
+        }
+    }
+
+    private BackupManifest backUp(Instant time) throws IOException {
+        try (BackupTarget backups =
+                BackupTarget.openOrCreate(target, MetaFile.read(disk).storeId())) {
+            return Backup.make(StoreFiles.open(disk), backups, BackupListener.NONE, () -> time)
+                    .manifest();
         }
     }
 
@@ -166,6 +172,21 @@ final class MissingBucketTest {
 
         repair(disk, /* acceptsLoss= */ true);
         assertContinuesAfterLoss(disk, backedUp);
+    }
+
+    @Test
+    void repair_takesACorruptLastSegmentFromAnOlderBackup() throws IOException {
+        backUp(NOON.plusSeconds(1));
+        try (TestStore store = new TestStore(OPTIONS, disk)) {
+            store.append(1, "only in the corrupt copy");
+        }
+        String corrupt = backUp(NOON.plusSeconds(2)).segmentsOf(1).getLast().file();
+        target.flipBits(corrupt, 1_000, 1);
+        BucketSwap.deleteTree(disk, BUCKET);
+
+        repair(disk, /* acceptsLoss= */ true);
+
+        assertContinuesAfterLoss(disk, payloads);
     }
 
     @Test

@@ -1,8 +1,8 @@
 package io.sierra.cluster.internal;
 
-import java.util.Set;
-import io.sierra.storage.internal.SequenceRanges;
+import io.sierra.storage.internal.SequenceSet;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Which events the replicas on one node have, as far as the cluster status does not show that.
@@ -13,7 +13,7 @@ import java.util.Map;
  */
 public record ReplicaInventory(
         GapSearch gapSearch,
-        Map<Integer, SequenceRanges> gaps,
+        Map<Integer, SequenceSet> gaps,
         Map<Integer, LogEnd> logEnds,
         Set<Integer> replacedNodes) {
     /** The inventory of a node without accepted losses, in a cluster without offline replicas. */
@@ -51,7 +51,7 @@ public record ReplicaInventory(
         }
     }
 
-    public SequenceRanges gapsOf(int partitionId) {
-        return gaps.getOrDefault(partitionId, SequenceRanges.NONE);
+    public SequenceSet gapsOf(int partitionId) {
+        return gaps.getOrDefault(partitionId, SequenceSet.NONE);
     }
 }

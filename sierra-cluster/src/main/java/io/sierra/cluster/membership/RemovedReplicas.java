@@ -1,11 +1,11 @@
 package io.sierra.cluster.membership;
 
-import io.sierra.storage.io.AtomicFile;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.sierra.cluster.membership.internal.ClusterStateFile;
 import io.sierra.cluster.partition.LogPoint;
 import io.sierra.protocol.internal.Internal;
+import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.util.Collections;

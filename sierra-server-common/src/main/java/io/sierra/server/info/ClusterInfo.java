@@ -1,6 +1,5 @@
 package io.sierra.server.info;
 
-import io.sierra.server.info.internal.InventoryFields;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Conflict;
 import io.sierra.cluster.ClusterStatus.Member;
@@ -10,6 +9,7 @@ import io.sierra.cluster.internal.Availability;
 import io.sierra.cluster.internal.DuplicateProcess;
 import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.server.info.internal.CopyStatus;
+import io.sierra.server.info.internal.InventoryFields;
 import io.sierra.server.info.internal.QuorumReport;
 import io.sierra.server.info.internal.ReplicaProblems;
 import io.sierra.server.info.internal.ZoneTolerance;

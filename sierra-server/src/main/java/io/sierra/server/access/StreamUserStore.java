@@ -4,7 +4,6 @@ import static io.sierra.server.text.internal.ExceptionText.withoutClassNames;
 import static io.sierra.storage.read.internal.EventViews.nameOf;
 import static io.sierra.storage.read.internal.EventViews.payloadOf;
 
-import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
@@ -15,6 +14,7 @@ import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.internal.PeriodicTask;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.read.PartitionUnreachableException;
 import java.io.IOException;

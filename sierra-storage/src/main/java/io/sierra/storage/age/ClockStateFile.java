@@ -2,9 +2,9 @@ package io.sierra.storage.age;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.sierra.storage.io.internal.ChecksummedFile;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.io.internal.ChecksummedFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,7 +1,5 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.storage.io.internal.CorruptFileException;
-import io.sierra.storage.io.internal.ChecksummedFile;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -9,6 +7,8 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.io.internal.ChecksummedFile;
+import io.sierra.storage.io.internal.CorruptFileException;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

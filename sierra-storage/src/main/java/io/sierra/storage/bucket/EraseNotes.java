@@ -1,11 +1,11 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.storage.io.internal.ChecksummedFile;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.io.internal.ChecksummedFile;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.Map;

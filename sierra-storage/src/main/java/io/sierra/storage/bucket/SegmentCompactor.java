@@ -2,7 +2,6 @@ package io.sierra.storage.bucket;
 
 import static io.sierra.storage.read.internal.EventViews.payloadOf;
 
-import io.sierra.storage.read.StreamKey;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.event.internal.ReasonRecord;
@@ -25,6 +24,7 @@ import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package io.sierra.storage.check;
 
-import io.sierra.storage.io.internal.CorruptFileException;
-import io.sierra.storage.io.internal.ChecksummedFile;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.io.Device;
+import io.sierra.storage.io.internal.ChecksummedFile;
+import io.sierra.storage.io.internal.CorruptFileException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

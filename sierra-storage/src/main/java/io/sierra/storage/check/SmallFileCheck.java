@@ -1,8 +1,8 @@
 package io.sierra.storage.check;
 
-import io.sierra.protocol.internal.Internal;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.age.ClockWatch;
 import io.sierra.storage.bucket.ArchiveNotes;
 import io.sierra.storage.io.Device;

@@ -12,14 +12,15 @@ import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Restores the last segment of a missing bucket from the newest backup that has an intact one, and
- * marks the rest of the log as unknown. The earlier segments are then ordinary missing segments,
- * which {@link SegmentPatcher} checks against their successors.
+ * Restores the last segment of a missing bucket of which a backup has an intact copy, and marks the
+ * rest of the log as unknown. The earlier segments are then ordinary missing segments, which {@link
+ * SegmentPatcher} checks against their successors.
  *
  * @param newestFirst the backups of this store
  */
@@ -30,20 +31,36 @@ record MissingBucketPatcher(
         Consumer<String> problems) {
 
     Optional<SegmentRepair> restoreLastSegment(int bucketId) throws UnreachableException {
-        for (BackupManifest backup : newestFirst) {
-            for (SegmentCopy copy : backup.segmentsOf(bucketId).reversed()) {
-                try {
-                    if (copy.damages().isEmpty()) {
-                        return Optional.of(restore(copy));
-                    }
-                } catch (UnreachableException e) {
-                    throw e; // an outage must not look like a loss
-                } catch (IOException e) {
-                    problems.accept(String.valueOf(e.getMessage()));
-                }
+        for (SegmentCopy copy : candidates(bucketId)) {
+            try {
+                return Optional.of(restore(copy));
+            } catch (UnreachableException e) {
+                throw e; // an outage must not look like a loss
+            } catch (IOException e) {
+                problems.accept(String.valueOf(e.getMessage()));
             }
         }
         return Optional.empty();
+    }
+
+    /** Returns the copies by descending segment number, and for one segment newest first. */
+    private List<SegmentCopy> candidates(int bucketId) {
+        List<SegmentCopy> copies = new ArrayList<>();
+        int last = -1;
+        for (BackupManifest backup : newestFirst) {
+            List<SegmentCopy> ofBucket = backup.segmentsOf(bucketId);
+            ofBucket.stream().filter(copy -> copy.damages().isEmpty()).forEach(copies::add);
+            if (last < 0 && !copies.isEmpty()) {
+                last = ofBucket.getLast().segmentNumber();
+            }
+        }
+        // Later segments of older backups belong to a log that an accepted loss has ended.
+        int newest = last;
+        return copies.stream()
+                .filter(copy -> copy.segmentNumber() <= newest)
+                .distinct()
+                .sorted(Comparator.comparingInt(SegmentCopy::segmentNumber).reversed())
+                .toList();
     }
 
     private SegmentRepair restore(SegmentCopy copy) throws IOException {

@@ -1,19 +1,19 @@
 package io.sierra.server.info.internal;
 
-import java.util.Set;
-import java.util.stream.Stream;
 import io.sierra.cluster.internal.ReplicaInventory;
 import io.sierra.cluster.internal.ReplicaInventory.GapSearch;
 import io.sierra.cluster.internal.ReplicaInventory.LogEnd;
-import io.sierra.storage.internal.SequenceRanges;
-import io.sierra.storage.internal.SequenceRanges.Range;
+import io.sierra.storage.internal.SequenceSet;
+import io.sierra.storage.internal.SequenceSet.Range;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Writes and parses a node's {@link ReplicaInventory} in {@code INFO cluster}. */
 public final class InventoryFields {
@@ -46,7 +46,7 @@ public final class InventoryFields {
         }
     }
 
-    private static String describe(SequenceRanges gaps) {
+    private static String describe(SequenceSet gaps) {
         return gaps.ranges().stream()
                 .map(range -> range.first() + "-" + (range.end() - 1))
                 .collect(Collectors.joining("+"));
@@ -62,7 +62,7 @@ public final class InventoryFields {
         if (!search.find()) {
             return new ReplicaInventory(GapSearch.UNSUPPORTED, Map.of(), Map.of(), Set.of());
         }
-        Map<Integer, SequenceRanges> gaps = new TreeMap<>();
+        Map<Integer, SequenceSet> gaps = new TreeMap<>();
         for (MatchResult field : GAPS.matcher(info).results().toList()) {
             gaps.put(Integer.valueOf(field.group(1)), rangesIn(field.group(2)));
         }
@@ -87,8 +87,8 @@ public final class InventoryFields {
                 .collect(Collectors.toSet());
     }
 
-    private static SequenceRanges rangesIn(String text) {
-        return new SequenceRanges(
+    private static SequenceSet rangesIn(String text) {
+        return new SequenceSet(
                 RANGE.matcher(text)
                         .results()
                         .map(range -> new Range(number(range, 1), number(range, 2) + 1))

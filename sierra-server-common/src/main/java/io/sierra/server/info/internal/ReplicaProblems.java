@@ -1,17 +1,17 @@
 package io.sierra.server.info.internal;
 
-import java.util.Optional;
-import java.util.regex.Matcher;
-import io.sierra.cluster.membership.Protocol;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Partition;
 import io.sierra.cluster.internal.ReplicaProblem;
+import io.sierra.cluster.membership.Protocol;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

@@ -4,7 +4,6 @@ import static io.sierra.server.cli.cluster.OperatedCluster.commandIn;
 import static io.sierra.server.cli.cluster.OperatedCluster.find;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.stream.IntStream;
 import io.sierra.server.cli.CommandLineResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** An operator who executes the numbered steps of {@code cluster status}, and nothing else. */

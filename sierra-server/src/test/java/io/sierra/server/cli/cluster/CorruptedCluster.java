@@ -3,13 +3,13 @@ package io.sierra.server.cli.cluster;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.check.StoreFiles;
-import io.sierra.storage.segment.FrameWalk;
-import io.sierra.storage.segment.FrameKind;
-import io.sierra.storage.segment.FrameReader;
 import io.sierra.cluster.ScrubOptions;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RespClient;
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.segment.FrameKind;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameWalk;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

@@ -3,7 +3,6 @@ package io.sierra.server.cli.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
-import io.sierra.testing.TestPorts;
 import io.sierra.cluster.ScrubOptions;
 import io.sierra.cluster.membership.Resize;
 import io.sierra.cluster.membership.internal.LostDisks;
@@ -17,6 +16,7 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SampledTest;
+import io.sierra.testing.TestPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,13 +4,13 @@ import static io.sierra.server.testing.RealCluster.await;
 import static io.sierra.server.testing.RealCluster.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.archive.Archiver;
 import io.sierra.cluster.LocalNode;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.storage.SegmentCodec;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
+import io.sierra.storage.archive.Archiver;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

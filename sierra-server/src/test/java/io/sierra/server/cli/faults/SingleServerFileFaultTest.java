@@ -3,7 +3,6 @@ package io.sierra.server.cli.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
-import org.junit.jupiter.api.Test;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 

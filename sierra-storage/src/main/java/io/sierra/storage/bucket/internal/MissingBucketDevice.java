@@ -28,7 +28,7 @@ public final class MissingBucketDevice extends RedirectedDevice {
 
     /** Describes the loss of a bucket, for the log, the clients and {@code verify}. */
     public static String describeLoss(Device device, int bucketId) {
-        return "the bucket %s is missing or empty, although the store has created it"
+        return "the bucket %s is missing or empty; if its directory is in lost+found or on an unmounted volume, put the directory back and restart before you take any other step"
                 .formatted(device.describe(SegmentId.bucketDirectory(bucketId)));
     }
 

@@ -1,7 +1,7 @@
 package io.sierra.storage.healing.internal;
 
 import io.sierra.storage.bucket.HealableBucket;
-import io.sierra.storage.internal.SequenceRanges;
+import io.sierra.storage.internal.SequenceSet;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameSearch;
@@ -17,7 +17,7 @@ import java.util.TreeMap;
  * segment, and then follows the open segment. Not thread-safe.
  */
 final class GapFinder {
-    private final Map<Integer, SequenceRanges> gaps = new TreeMap<>();
+    private final Map<Integer, SequenceSet> gaps = new TreeMap<>();
 
     /** The first segment that has not been read since it was sealed. */
     private int segment;
@@ -55,15 +55,15 @@ final class GapFinder {
                 if (frame.kind() == FrameKind.LOST && frame.firstSequence() < frame.endSequence()) {
                     gaps.merge(
                             frame.partitionId(),
-                            SequenceRanges.of(frame.firstSequence(), frame.endSequence()),
-                            SequenceRanges::plus);
+                            SequenceSet.of(frame.firstSequence(), frame.endSequence()),
+                            SequenceSet::plus);
                 }
             }
         }
     }
 
     /** Returns the gaps that were found so far, by partition id. */
-    Map<Integer, SequenceRanges> gaps() {
+    Map<Integer, SequenceSet> gaps() {
         return gaps;
     }
 }

@@ -1,12 +1,12 @@
 package io.sierra.storage.healing.internal;
 
-import io.sierra.storage.io.internal.ChecksummedFile;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.storage.bucket.HealableBucket;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.io.internal.ChecksummedFile;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.time.InstantSource;

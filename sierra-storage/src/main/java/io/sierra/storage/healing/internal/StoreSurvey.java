@@ -3,7 +3,7 @@ package io.sierra.storage.healing.internal;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.HealableBucket;
-import io.sierra.storage.internal.SequenceRanges;
+import io.sierra.storage.internal.SequenceSet;
 import io.sierra.storage.segment.Checkpoint.Position;
 import java.io.IOException;
 import java.util.HashMap;
@@ -43,8 +43,8 @@ public final class StoreSurvey {
      *
      * @return the lost sequences by partition id, or null if the search is incomplete
      */
-    public @Nullable Map<Integer, SequenceRanges> findGaps() throws IOException {
-        Map<Integer, SequenceRanges> all = new TreeMap<>();
+    public @Nullable Map<Integer, SequenceSet> findGaps() throws IOException {
+        Map<Integer, SequenceSet> all = new TreeMap<>();
         boolean isComplete = true;
         for (Bucket bucket : buckets) {
             HealableBucket open = HealableBucket.of(bucket);

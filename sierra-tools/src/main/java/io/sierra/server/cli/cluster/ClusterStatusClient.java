@@ -1,10 +1,9 @@
 package io.sierra.server.cli.cluster;
 
-import io.sierra.server.info.internal.InventoryFields;
-import io.sierra.cluster.internal.ReplicaInventory;
 import io.sierra.client.resp.RespValue;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Member;
+import io.sierra.cluster.internal.ReplicaInventory;
 import io.sierra.server.cli.transfer.RemoteServer;
 import io.sierra.server.cli.transfer.ServerInfo;
 import io.sierra.server.config.HostAndPort;
@@ -13,6 +12,7 @@ import io.sierra.server.info.Contact;
 import io.sierra.server.info.NextRestart;
 import io.sierra.server.info.internal.ClusterNodes;
 import io.sierra.server.info.internal.CopyStatus;
+import io.sierra.server.info.internal.InventoryFields;
 import io.sierra.server.info.internal.QuorumReport;
 import io.sierra.server.info.internal.ReplicaProblems;
 import java.io.IOException;

@@ -6,13 +6,13 @@ import io.sierra.cluster.internal.ReplicaProblem;
 import io.sierra.server.cli.cluster.ReplicaMap.Replicas;
 import io.sierra.server.info.internal.ClusterNodes;
 import io.sierra.storage.internal.HealingStatus.Remedy;
-import io.sierra.storage.internal.SequenceRanges;
+import io.sierra.storage.internal.SequenceSet;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
@@ -45,7 +45,7 @@ final class ReplacementPlanner {
             implements Step {}
 
     /** Sequences that no remaining replica provably has. */
-    record OnlyCopy(int node, int partitionId, SequenceRanges sequences) {}
+    record OnlyCopy(int node, int partitionId, SequenceSet sequences) {}
 
     private final ReplicaMap map;
     private final List<ClusterStatus> earlier;
@@ -132,11 +132,14 @@ final class ReplacementPlanner {
             }
             if (map.nodes().contains(node)
                     && map.inventoryOf(node).gapSearch() == GapSearch.PENDING) {
-                return Optional.of(
-                        "node %d is still checking which events it has. Wait".formatted(node));
+                return Optional.of(stillChecking(node));
             }
         }
         return Optional.empty();
+    }
+
+    static String stillChecking(int node) {
+        return "node %d is still checking which events it has. Wait".formatted(node);
     }
 
     private boolean takesPart(int node, int viewer) {
@@ -199,8 +202,7 @@ final class ReplacementPlanner {
                                 .formatted(node));
             }
             if (replicas.logEndOn(node).isEmpty()) {
-                return Optional.of(
-                        "node %d is still checking which events it has. Wait".formatted(node));
+                return Optional.of(stillChecking(node));
             }
         }
         return Optional.empty();
@@ -270,7 +272,7 @@ final class ReplacementPlanner {
         boolean isBlocked = false;
         for (Replicas replicas : map.partitions()) {
             for (int node : nodes) {
-                SequenceRanges only = replicas.onlyCopiesOn(node, nodes);
+                SequenceSet only = replicas.onlyCopiesOn(node, nodes);
                 if (!only.isEmpty()) {
                     exports.add(new OnlyCopy(node, replicas.id, only));
                 }

@@ -5,8 +5,8 @@ import io.sierra.server.cli.cluster.ReplacementPlanner.OnlyCopy;
 import io.sierra.server.cli.cluster.ReplacementPlanner.Repair;
 import io.sierra.server.cli.cluster.ReplacementPlanner.Replace;
 import io.sierra.server.cli.cluster.ReplacementPlanner.Wait;
-import io.sierra.storage.internal.SequenceRanges;
-import io.sierra.storage.internal.SequenceRanges.Range;
+import io.sierra.storage.internal.SequenceSet;
+import io.sierra.storage.internal.SequenceSet.Range;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,9 +38,7 @@ record ReplacementReport(ReplacementPlanner planner) {
         for (int node : planner.map().nodes()) {
             if (planner.map().inventoryOf(node).gapSearch() == GapSearch.PENDING) {
                 out.printf(
-                        "%nnode %d is still searching its files for accepted losses. Repeat this"
-                                + " command later%n",
-                        node);
+                        "%n%s, and repeat this command%n", ReplacementPlanner.stillChecking(node));
             }
         }
     }
@@ -49,7 +47,7 @@ record ReplacementReport(ReplacementPlanner planner) {
         for (int node : planner.map().nodes()) {
             List<String> lines = new ArrayList<>();
             for (ReplicaMap.Replicas replicas : planner.map().partitions()) {
-                SequenceRanges gaps = replicas.fillableGapsOn(node);
+                SequenceSet gaps = replicas.fillableGapsOn(node);
                 if (!gaps.isEmpty()) {
                     lines.add(
                             "  partition %d: sequences %s".formatted(replicas.id, describe(gaps)));
@@ -88,7 +86,8 @@ record ReplacementReport(ReplacementPlanner planner) {
         } else {
             out.printf(
                     "node %s may hold the last copy of some events, which are lost unless you"
-                            + " export them. Keep the data directories%n",
+                            + " export them. Keep the data directories, and stop your applications"
+                            + " until the import is complete%n",
                     nodes);
             for (OnlyCopy copy : replace.exports()) {
                 out.printf(
@@ -96,6 +95,7 @@ record ReplacementReport(ReplacementPlanner planner) {
                         copy.node(), copy.partitionId(), describe(copy.sequences()));
             }
         }
+        printUnknownGaps(replace, out);
         if (!replace.interrupted().isEmpty()) {
             out.printf(
                     "these partitions reject appends until the recovery: %s%n",
@@ -104,11 +104,30 @@ record ReplacementReport(ReplacementPlanner planner) {
         printSteps(stepsOf(replace, nodes), out);
     }
 
+    /** Waiting for an upgrade is no option, because offline replicas block a rolling upgrade. */
+    private void printUnknownGaps(Replace replace, PrintWriter out) {
+        List<Integer> older = new ArrayList<>(planner.map().nodes());
+        older.removeAll(replace.nodes());
+        older.removeIf(
+                node -> planner.map().inventoryOf(node).gapSearch() != GapSearch.UNSUPPORTED);
+        if (!older.isEmpty()) {
+            out.printf(
+                    "node %s cannot report accepted losses before release 0.10.0. If the cluster"
+                        + " has ever accepted a loss, keep the old data, which may have the last"
+                        + " copy of those events%n",
+                    StatusReport.indexes(older));
+        }
+    }
+
     private List<String> stepsOf(Replace replace, String nodes) {
         List<String> steps = new ArrayList<>();
         steps.add(
-                "Stop node %s, and move the data directory aside. Keep the old data until the cluster is healthy"
-                        .formatted(nodes));
+                "Stop node %s, and move the data directory aside. Keep the old data until %s"
+                        .formatted(
+                                nodes,
+                                replace.exports().isEmpty()
+                                        ? "the cluster is healthy"
+                                        : "the import is complete"));
         replace.exports().forEach(copy -> steps.add(exportOf(copy)));
         if (replace.recovers()) {
             steps.add(
@@ -151,7 +170,7 @@ record ReplacementReport(ReplacementPlanner planner) {
         }
     }
 
-    private static String describe(SequenceRanges sequences) {
+    private static String describe(SequenceSet sequences) {
         return sequences.ranges().stream()
                 .map(range ->
                         range.first()

@@ -9,14 +9,14 @@ import io.sierra.cluster.internal.ReplicaInventory.GapSearch;
 import io.sierra.cluster.internal.ReplicaInventory.LogEnd;
 import io.sierra.server.info.internal.QuorumReport;
 import io.sierra.server.info.internal.ReplicaProblems;
-import io.sierra.storage.internal.SequenceRanges;
+import io.sierra.storage.internal.SequenceSet;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
@@ -121,7 +121,7 @@ final class ReplicaMap {
         /** Without a leader, the voters may be outdated, and may include replaced disks. */
         private boolean isHolder(int node) {
             return isServing
-                    ? voters.contains(node)
+                    ? voters.contains(node) || conflictOn(node).isPresent()
                     : isOffline(node) || (voters.contains(node) && viewOn(node).lastIndex() > 0);
         }
 
@@ -144,8 +144,8 @@ final class ReplicaMap {
         }
 
         /** Returns the part of a voter's accepted losses that an online replica provably has. */
-        SequenceRanges fillableGapsOn(int node) {
-            SequenceRanges fillable = SequenceRanges.NONE;
+        SequenceSet fillableGapsOn(int node) {
+            SequenceSet fillable = SequenceSet.NONE;
             if (isServing && voters.contains(node) && !isOffline(node)) {
                 for (int other : onlineWithout(Set.of(node))) {
                     if (inventoryOf(other).gapSearch() == GapSearch.COMPLETE) {
@@ -160,15 +160,13 @@ final class ReplicaMap {
          * Returns the sequences that a node may have, and that no remaining online replica provably
          * has. The voters of a serving partition must have caught up.
          */
-        SequenceRanges onlyCopiesOn(int node, Set<Integer> discarded) {
+        SequenceSet onlyCopiesOn(int node, Set<Integer> discarded) {
             if (!isHolder(node)) {
-                return SequenceRanges.NONE;
+                return SequenceSet.NONE;
             }
-            SequenceRanges only = SequenceRanges.of(0, endOn(node)).minus(gapsOn(node));
+            SequenceSet only = SequenceSet.of(0, endOn(node)).minus(gapsOn(node));
             for (int other : onlineWithout(discarded)) {
-                only =
-                        only.minus(
-                                SequenceRanges.of(0, coveredEnd(node, other)).minus(gapsOn(other)));
+                only = only.minus(SequenceSet.of(0, coveredEnd(node, other)).minus(gapsOn(other)));
             }
             return only;
         }
@@ -197,7 +195,7 @@ final class ReplicaMap {
                     : Optional.ofNullable(inventoryOf(node).logEnds().get(id));
         }
 
-        private SequenceRanges gapsOn(int node) {
+        private SequenceSet gapsOn(int node) {
             return inventoryOf(node).gapsOf(id);
         }
     }

@@ -182,9 +182,8 @@ final class StatusCommand extends RemoteCommand {
         out().flush();
         new CorruptionReport(statuses.getFirst(), client.problems(), planner.candidates())
                 .print(out());
-        if (hasPlan) {
-            new ReplacementReport(recheck(client, statuses).orElse(planner)).print(out());
-        }
+        new ReplacementReport(hasPlan ? recheck(client, statuses).orElse(planner) : planner)
+                .print(out());
         out().printf("%n%s%n", nextRestart(client, statuses));
     }
 

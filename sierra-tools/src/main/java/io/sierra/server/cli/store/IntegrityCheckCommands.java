@@ -1,12 +1,12 @@
 package io.sierra.server.cli.store;
 
 import io.sierra.cluster.membership.internal.ClusterStateFile;
-import io.sierra.storage.check.SmallFileCheck;
 import io.sierra.server.cli.tool.Progress;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
 import io.sierra.server.text.internal.ExceptionText;
 import io.sierra.storage.check.CheckCounts;
+import io.sierra.storage.check.SmallFileCheck;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.UnreachableException;

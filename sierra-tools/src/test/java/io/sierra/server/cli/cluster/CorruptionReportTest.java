@@ -17,7 +17,7 @@ import io.sierra.server.info.internal.ReplicaProblems;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.storage.internal.HealingStatus;
 import io.sierra.storage.internal.HealingStatus.Remedy;
-import io.sierra.storage.internal.SequenceRanges;
+import io.sierra.storage.internal.SequenceSet;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ final class CorruptionReportTest {
             List.of(new HashMap<>(), new HashMap<>(), new HashMap<>());
 
     /** The gaps of partition 0, by node. */
-    private final Map<Integer, SequenceRanges> gaps = new HashMap<>();
+    private final Map<Integer, SequenceSet> gaps = new HashMap<>();
 
     private final Map<Integer, GapSearch> searches = new HashMap<>();
     private Set<Integer> replaced = Set.of();
@@ -79,7 +79,7 @@ final class CorruptionReportTest {
 
     private ReplicaInventory inventoryOf(int node) {
         GapSearch search = searches.getOrDefault(node, GapSearch.COMPLETE);
-        SequenceRanges own = gaps.get(node);
+        SequenceSet own = gaps.get(node);
         ReplicaInventory inventory =
                 new ReplicaInventory(
                         search, own == null ? Map.of() : Map.of(0, own), ends.get(node), replaced);
@@ -192,7 +192,7 @@ final class CorruptionReportTest {
     @Test
     void recovery_exportsTheGapsOfTheSurvivor() {
         loseQuorum(END, ALL);
-        gaps.put(2, SequenceRanges.of(3, 5));
+        gaps.put(2, SequenceSet.of(3, 5));
 
         assertThat(report()).contains("--partition 0 --from 3 --to 4").doesNotContain(LOSSLESS);
     }
@@ -228,33 +228,50 @@ final class CorruptionReportTest {
     @Test
     void gap_isNamedOnlyIfAnotherReplicaProvablyHasTheEvents() {
         for (int node = 0; node < 3; node++) {
-            gaps.put(node, SequenceRanges.of(3, 5));
+            gaps.put(node, SequenceSet.of(3, 5));
         }
         searches.put(2, GapSearch.UNSUPPORTED);
         assertThat(report()).isEqualTo("restart: ready");
 
-        gaps.put(1, SequenceRanges.of(2, 8));
+        gaps.put(1, SequenceSet.of(2, 8));
         assertThat(report()).contains("node 1 skips events", "sequences 2 to 2, 5 to 7");
     }
 
     @Test
+    void replacement_besideOlderNodes_warnsOfGapsThatTheyCannotReport() {
+        corrupt(0, Remedy.REPLACE_NODE, ALL);
+        assertThat(report()).doesNotContain("cannot report");
+
+        searches.put(1, GapSearch.UNSUPPORTED);
+        searches.put(2, GapSearch.UNSUPPORTED);
+        assertThat(report()).contains("node 1, 2 cannot report accepted losses", "Stop node 0");
+    }
+
+    @Test
+    void pendingSearchForGaps_isReportedWithoutAnyOtherProblem() {
+        searches.put(1, GapSearch.PENDING);
+
+        assertThat(report()).contains("node 1 is still checking which events it has");
+    }
+
+    @Test
     void refill_startsWithANodeThatHasNoLastCopy() {
-        gaps.put(0, SequenceRanges.of(1, 2));
-        gaps.put(1, SequenceRanges.of(5, 6));
-        gaps.put(2, SequenceRanges.of(5, 6));
+        gaps.put(0, SequenceSet.of(1, 2));
+        gaps.put(1, SequenceSet.of(5, 6));
+        gaps.put(2, SequenceSet.of(5, 6));
         assertThat(report()).contains(LOSSLESS + 1);
 
-        gaps.put(0, SequenceRanges.of(0, 2));
-        gaps.put(1, SequenceRanges.of(1, 3));
-        gaps.put(2, SequenceRanges.of(0, 1).plus(SequenceRanges.of(2, 3)));
+        gaps.put(0, SequenceSet.of(0, 2));
+        gaps.put(1, SequenceSet.of(1, 3));
+        gaps.put(2, SequenceSet.of(0, 1).plus(SequenceSet.of(2, 3)));
         assertThat(report()).contains("--partition 0 --from 2 --to 2").doesNotContain(LOSSLESS);
     }
 
     @Test
     void unhealableNode_exportsWhatTheOtherReplicasHaveLost() {
         corrupt(0, Remedy.REPLACE_NODE, 1);
-        gaps.put(1, SequenceRanges.of(5, 6));
-        gaps.put(2, SequenceRanges.of(5, 6));
+        gaps.put(1, SequenceSet.of(5, 6));
+        gaps.put(2, SequenceSet.of(5, 6));
         cluster.leaders = List.of(2);
 
         assertThat(report()).doesNotContain(LOSSLESS + 0);

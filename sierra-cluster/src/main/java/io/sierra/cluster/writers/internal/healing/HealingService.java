@@ -1,10 +1,8 @@
 package io.sierra.cluster.writers.internal.healing;
 
-import java.util.concurrent.Future;
-import java.util.Optional;
-import io.sierra.cluster.partition.internal.LogReport;
-import io.sierra.cluster.internal.ReplicaInventory;
 import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.internal.ReplicaInventory;
+import io.sierra.cluster.partition.internal.LogReport;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.Sender;
 import io.sierra.storage.EventStore;
@@ -15,7 +13,9 @@ import io.sierra.storage.internal.PeriodicTask;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;

@@ -1,29 +1,29 @@
 package io.sierra.cluster.writers.internal.healing;
 
-import java.util.List;
-import java.util.stream.IntStream;
-import io.sierra.storage.bucket.Bucket;
-import java.util.Set;
-import java.util.TreeSet;
 import io.sierra.cluster.internal.ReplicaInventory;
 import io.sierra.cluster.internal.ReplicaInventory.GapSearch;
 import io.sierra.cluster.internal.ReplicaInventory.LogEnd;
 import io.sierra.cluster.partition.internal.LogReport;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
+import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.healing.internal.StoreSurvey;
 import io.sierra.storage.internal.PeriodicTask;
-import io.sierra.storage.internal.SequenceRanges;
+import io.sierra.storage.internal.SequenceSet;
 import io.sierra.storage.segment.Checkpoint.Position;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -74,7 +74,7 @@ final class InventoryTracker {
     /** Returns true if the search for gaps has more segments to read. */
     private boolean step() {
         try {
-            Map<Integer, SequenceRanges> gaps = survey.findGaps();
+            Map<Integer, SequenceSet> gaps = survey.findGaps();
             Map<Integer, LogEnd> ends = logEnds();
             Set<Integer> replaced = new TreeSet<>();
             ends.keySet().forEach(id -> replaced.addAll(peers.replacedVotersOf(id)));

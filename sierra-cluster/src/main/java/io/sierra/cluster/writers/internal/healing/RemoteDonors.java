@@ -1,7 +1,7 @@
 package io.sierra.cluster.writers.internal.healing;
 
-import io.sierra.cluster.internal.ReplicaProblem;
 import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.internal.ReplicaProblem;
 import io.sierra.cluster.membership.Protocol;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.Sender;

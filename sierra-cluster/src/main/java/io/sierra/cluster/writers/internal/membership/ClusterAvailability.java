@@ -1,9 +1,9 @@
 package io.sierra.cluster.writers.internal.membership;
 
-import io.sierra.cluster.internal.ReplicaInventory;
 import io.sierra.cluster.internal.Availability;
 import io.sierra.cluster.internal.DuplicateProcess;
 import io.sierra.cluster.internal.Quorum;
+import io.sierra.cluster.internal.ReplicaInventory;
 import io.sierra.cluster.internal.ReplicaProblem;
 import io.sierra.cluster.remote.KnownPartitions;
 import io.sierra.cluster.replica.PartitionView;

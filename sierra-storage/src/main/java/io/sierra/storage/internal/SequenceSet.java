@@ -10,14 +10,14 @@ import java.util.stream.Stream;
  *
  * @param ranges ascending, and neither empty, adjacent nor overlapping
  */
-public record SequenceRanges(List<Range> ranges) {
-    public static final SequenceRanges NONE = new SequenceRanges(List.of());
+public record SequenceSet(List<Range> ranges) {
+    public static final SequenceSet NONE = new SequenceSet(List.of());
 
     /** The sequences from {@code first} to the exclusive {@code end}. */
     public record Range(long first, long end) {}
 
     /** Accepts any ranges, in any order. */
-    public SequenceRanges {
+    public SequenceSet {
         List<Range> merged = new ArrayList<>();
         for (Range next : ranges.stream().sorted(Comparator.comparingLong(Range::first)).toList()) {
             if (!merged.isEmpty() && next.first <= merged.getLast().end) {
@@ -30,19 +30,19 @@ public record SequenceRanges(List<Range> ranges) {
         ranges = List.copyOf(merged);
     }
 
-    public static SequenceRanges of(long first, long end) {
-        return new SequenceRanges(List.of(new Range(first, end)));
+    public static SequenceSet of(long first, long end) {
+        return new SequenceSet(List.of(new Range(first, end)));
     }
 
     public boolean isEmpty() {
         return ranges.isEmpty();
     }
 
-    public SequenceRanges plus(SequenceRanges other) {
-        return new SequenceRanges(Stream.concat(ranges.stream(), other.ranges.stream()).toList());
+    public SequenceSet plus(SequenceSet other) {
+        return new SequenceSet(Stream.concat(ranges.stream(), other.ranges.stream()).toList());
     }
 
-    public SequenceRanges minus(SequenceRanges other) {
+    public SequenceSet minus(SequenceSet other) {
         List<Range> rest = new ArrayList<>();
         for (Range range : ranges) {
             long first = range.first;
@@ -54,6 +54,6 @@ public record SequenceRanges(List<Range> ranges) {
             }
             rest.add(new Range(first, range.end));
         }
-        return new SequenceRanges(rest);
+        return new SequenceSet(rest);
     }
 }

@@ -2,22 +2,22 @@ package io.sierra.storage.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.internal.SequenceRanges.Range;
+import io.sierra.storage.internal.SequenceSet.Range;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-final class SequenceRangesTest {
+final class SequenceSetTest {
     @Test
     void plusAndMinus_matchABitSet() {
         Random random = new Random(1);
         for (int i = 0; i < 1_000; i++) {
             BitSet one = BitSet.valueOf(new long[] {random.nextLong()});
             BitSet other = BitSet.valueOf(new long[] {random.nextLong()});
-            SequenceRanges sum = rangesOf(one).plus(rangesOf(other));
-            SequenceRanges difference = rangesOf(one).minus(rangesOf(other));
+            SequenceSet sum = rangesOf(one).plus(rangesOf(other));
+            SequenceSet difference = rangesOf(one).minus(rangesOf(other));
 
             one.andNot(other);
             assertThat(difference).isEqualTo(rangesOf(one));
@@ -26,9 +26,9 @@ final class SequenceRangesTest {
         }
     }
 
-    private static SequenceRanges rangesOf(BitSet sequences) {
+    private static SequenceSet rangesOf(BitSet sequences) {
         List<Range> ranges = new ArrayList<>();
         sequences.stream().forEach(sequence -> ranges.addFirst(new Range(sequence, sequence + 1)));
-        return new SequenceRanges(ranges);
+        return new SequenceSet(ranges);
     }
 }
