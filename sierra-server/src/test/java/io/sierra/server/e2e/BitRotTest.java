@@ -8,6 +8,7 @@ import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.cluster.ScrubOptions;
 import io.sierra.server.SierraServer;
+import io.sierra.server.access.AccessOptions;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import io.sierra.storage.StoreOptions;
@@ -44,7 +45,11 @@ final class BitRotTest {
     @BeforeEach
     void start() throws IOException {
         node = LocalNode.open(NodeOptions.in(directory).withStore(STORE));
-        server = SierraServer.start(node, new TestServer.Settings().toOptions());
+        // Like the launcher, keep a copy of the users, whose partition may go offline.
+        AccessOptions access = new AccessOptions(null, null, directory.resolve("users.acl"), false);
+        server =
+                SierraServer.start(
+                        node, new TestServer.Settings().toOptions(), access, /* tls= */ null);
         client = new Jedis("127.0.0.1", server.localAddress().getPort(), RespClient.TIMEOUT_MILLIS);
     }
 

@@ -114,7 +114,8 @@ public interface EventReader {
      * Looks up an event by id, first in the partition encoded in the id, then in all others.
      *
      * @return true if the event was found and passed to {@code visitor}
-     * @throws PartitionFailedException if it was not found and a partition is offline
+     * @throws PartitionFailedException if its partition is offline, or if it was not found and any
+     *     partition is offline
      * @throws PartitionLoadingException if it was not found and a bucket is loading
      */
     boolean get(EventId id, EventVisitor visitor) throws IOException;
