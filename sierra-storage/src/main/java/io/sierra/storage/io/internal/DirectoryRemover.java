@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Deletes a directory that is empty except for {@link ForeignFiles}. Metadata, such as thumbnails,
- * is deleted with the directory. Anything else may be somebody's data or still be open, so the
+ * is deleted with the directory. Anything else may hold a user's data or still be open, so the
  * directory then only gets a name that listings omit.
  */
 public final class DirectoryRemover {
