@@ -697,8 +697,18 @@ public final class LocalNode implements Node {
                 && (!known.isHere(partitionId) || known.routeOf(partitionId) == Route.FORWARDED);
     }
 
-    EventStore store() {
+    @Internal
+    public EventStore store() {
         return store;
+    }
+
+    /**
+     * Makes a cluster node look for due deadlines, compactions and segment rolls now instead of
+     * within a second, as after a step of its clock. Does not wait for that work.
+     */
+    @Internal
+    public void runDueWork() {
+        writers.runDueWork();
     }
 
     private Connectivity connectivity() {

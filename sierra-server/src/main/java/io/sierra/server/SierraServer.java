@@ -1,5 +1,6 @@
 package io.sierra.server;
 
+import io.sierra.server.internal.ConsumerClock;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.sierra.cluster.Node;
@@ -93,6 +94,20 @@ public final class SierraServer implements AutoCloseable {
             RetentionOptions retention,
             SettingValues settings)
             throws IOException {
+        return start(node, options, access, tls, retention, settings, ConsumerClock.SYSTEM);
+    }
+
+    /** Starts a server whose consumer groups and retention tasks follow {@code clock}. */
+    @Internal
+    public static SierraServer start(
+            Node node,
+            FrontEndOptions options,
+            AccessOptions access,
+            @Nullable TlsEntrance tls,
+            RetentionOptions retention,
+            SettingValues settings,
+            ConsumerClock clock)
+            throws IOException {
         CommandTable table = CommandTable.load();
         StateBudget stateBudget = new StateBudget(options.memoryBytes());
         ServerMetrics metrics = new ServerMetrics(table.names(), options.eventLoops(), stateBudget);
@@ -101,7 +116,8 @@ public final class SierraServer implements AutoCloseable {
                 ServerFacts.ofStart(port::get, options.maxConnections(), IoModel.best().name());
         InfoReport info = new InfoReport(facts, metrics, node);
         Groups groups =
-                new Groups(node, Duration.ofMillis(options.memberTimeoutMillis()), stateBudget);
+                new Groups(
+                        node, Duration.ofMillis(options.memberTimeoutMillis()), stateBudget, clock);
 
         groups.start();
         Commands commands =
@@ -143,6 +159,11 @@ public final class SierraServer implements AutoCloseable {
     /** Returns the manager of the {@code XREADGROUP} consumer groups. */
     public StreamGroups streamGroups() {
         return streamGroups;
+    }
+
+    @Internal
+    public Retention retention() {
+        return retention;
     }
 
     public FrontEndStatus status() {

@@ -79,6 +79,12 @@ final class AgentClock {
         return isCheckDue;
     }
 
+    /** Makes a tick with the periodic check due in the current iteration. */
+    void checkNow() {
+        nextTick = time;
+        lastCheck = time - CHECK_MILLIS;
+    }
+
     void tickNotLaterThan(long dueAt) {
         nextTick = Math.min(nextTick, Math.max(dueAt, lastTick + TICK_MILLIS));
     }

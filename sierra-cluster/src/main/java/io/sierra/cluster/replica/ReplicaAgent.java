@@ -1,5 +1,6 @@
 package io.sierra.cluster.replica;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.cluster.internal.LegacyAppendAdapter;
 import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.Member;
@@ -140,6 +141,19 @@ public final class ReplicaAgent implements Runnable {
     /** Returns the number of queued appends. */
     public int queued() {
         return mailbox.size();
+    }
+
+    /** Fires due deadlines and runs the periodic check, without waiting for their timers. */
+    @Internal
+    public void runDueWork() {
+        mailbox.execute(() -> {
+            clock.checkNow();
+            for (BucketReplicas owned : buckets) {
+                if (owned.isOpen()) {
+                    owned.fireDeadlines(nanoTime.getAsLong());
+                }
+            }
+        });
     }
 
     void findEnd(int partitionId, LongConsumer receiver) {

@@ -842,6 +842,11 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     }
 
     @Override
+    public void runDueWork() {
+        replicas.agents().forEach(ReplicaAgent::runDueWork);
+    }
+
+    @Override
     public void letOthersLead() {
         try {
             for (CountDownLatch handedOver :

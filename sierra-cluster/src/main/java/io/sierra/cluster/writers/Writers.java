@@ -1,5 +1,6 @@
 package io.sierra.cluster.writers;
 
+import io.sierra.cluster.replica.ReplicaAgent;
 import io.sierra.cluster.ClusterOptions;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ConsistentSnapshot;
@@ -204,6 +205,10 @@ public interface Writers extends AutoCloseable {
 
     /** Sets a listener that is called while this node needs another layout to join the cluster. */
     default void onOtherLayout(Consumer<Hello.Layout> listener) {}
+
+    /** See {@link ReplicaAgent#runDueWork}. Does nothing on a standalone node. */
+    @Internal
+    default void runDueWork() {}
 
     /** Transfers the leaderships of this node to other nodes, as far as possible. Blocks. */
     void letOthersLead();

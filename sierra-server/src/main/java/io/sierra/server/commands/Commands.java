@@ -114,7 +114,8 @@ public final class Commands implements RequestHandler.Factory {
         this.streamGroups =
                 new StreamGroups(
                         groups.node(), options.maxDeliveries(), stateBudget, groups.clock());
-        this.retention = new Retention(groups.node(), streamGroups, retentionOptions);
+        this.retention =
+                new Retention(groups.node(), streamGroups, retentionOptions, groups.clock());
         for (CommandSpec spec : table.all()) {
             CommandEntry entry = CommandEntry.of(entries.size(), spec);
             entries.add(entry);

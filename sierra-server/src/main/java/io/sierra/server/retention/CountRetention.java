@@ -1,5 +1,6 @@
 package io.sierra.server.retention;
 
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.internal.StreamCursor;
@@ -38,6 +39,7 @@ final class CountRetention {
     private final Node node;
     private final TombstoneWriter tombstoneWriter;
     private final TrimPlanner trimPlanner;
+    private final ConsumerClock clock;
     private final long cooldownNanos;
     private final byte[] name = new byte[StreamId.MAX_LENGTH_BYTES];
 
@@ -63,7 +65,9 @@ final class CountRetention {
             Node node,
             TombstoneWriter tombstoneWriter,
             TrimPlanner trimPlanner,
-            Duration cooldown) {
+            Duration cooldown,
+            ConsumerClock clock) {
+        this.clock = clock;
         this.node = node;
         this.tombstoneWriter = tombstoneWriter;
         this.trimPlanner = trimPlanner;
@@ -87,7 +91,7 @@ final class CountRetention {
         trimPlanner.beginBatch();
         FailureCollector failures = new FailureCollector();
         boolean hasMore = false;
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         for (int id = 0; id < nextSequence.length; id++) {
             int partitionId = id;
             if (nextSequence[id] != NOT_LED
@@ -108,7 +112,7 @@ final class CountRetention {
                 backfilling.clear(id);
             } else if (nextSequence[id] == NOT_LED) {
                 nextSequence[id] = node.reader().watermark(id);
-                cooldownEndNanos[id] = System.nanoTime();
+                cooldownEndNanos[id] = clock.nanoTime();
                 backfillPending.set(id);
             }
         }
@@ -153,7 +157,7 @@ final class CountRetention {
         }
         if (nextSequence[partitionId] == watermark && recentlyTrimmed.get(partitionId)) {
             recentlyTrimmed.clear(partitionId);
-            cooldownEndNanos[partitionId] = System.nanoTime() + cooldownNanos;
+            cooldownEndNanos[partitionId] = clock.nanoTime() + cooldownNanos;
         }
         return scannedEnd[0] < watermark;
     }

@@ -1,5 +1,6 @@
 package io.sierra.server.retention;
 
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
@@ -49,6 +50,7 @@ final class DeadlineRecordCleaner {
     private static final int STEP_STREAMS = 2_000;
 
     private final Node node;
+    private final ConsumerClock clock;
     private final long intervalNanos;
     private final BooleanSupplier throttle;
     private long dueNanos;
@@ -82,19 +84,21 @@ final class DeadlineRecordCleaner {
     }
 
     /** {@code throttle} pauses during long work, and returns false if the task must stop. */
-    DeadlineRecordCleaner(Node node, Duration interval, BooleanSupplier throttle) {
+    DeadlineRecordCleaner(
+            Node node, Duration interval, BooleanSupplier throttle, ConsumerClock clock) {
+        this.clock = clock;
         this.node = node;
         this.intervalNanos = interval.toNanos();
         this.throttle = throttle;
-        this.dueNanos = System.nanoTime() + FIRST_INTERVALS * intervalNanos;
+        this.dueNanos = clock.nanoTime() + FIRST_INTERVALS * intervalNanos;
     }
 
     /** Runs a pass if one is due. */
     void step() throws IOException, RetentionException {
-        if (System.nanoTime() - dueNanos >= 0) {
-            dueNanos = System.nanoTime() + FIRST_INTERVALS * intervalNanos;
-            clean(System.currentTimeMillis());
-            dueNanos = System.nanoTime() + PASS_INTERVALS * intervalNanos;
+        if (clock.nanoTime() - dueNanos >= 0) {
+            dueNanos = clock.nanoTime() + FIRST_INTERVALS * intervalNanos;
+            clean(clock.millis());
+            dueNanos = clock.nanoTime() + PASS_INTERVALS * intervalNanos;
         }
     }
 

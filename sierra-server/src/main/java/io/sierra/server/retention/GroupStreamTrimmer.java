@@ -1,5 +1,6 @@
 package io.sierra.server.retention;
 
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.server.groups.PositionStreams;
@@ -25,16 +26,20 @@ final class GroupStreamTrimmer {
     private final Node node;
     private final TombstoneWriter tombstoneWriter;
     private final TrimPlanner trimPlanner;
+    private final ConsumerClock clock;
     private final long intervalNanos;
     private @Nullable StreamCursor pass;
-    private long dueNanos = System.nanoTime();
+    private long dueNanos;
 
     /** Creates a trimmer that checks all groups now, and then once per {@code interval}. */
     GroupStreamTrimmer(
             Node node,
             TombstoneWriter tombstoneWriter,
             TrimPlanner trimPlanner,
-            Duration interval) {
+            Duration interval,
+            ConsumerClock clock) {
+        this.clock = clock;
+        this.dueNanos = clock.nanoTime();
         this.node = node;
         this.tombstoneWriter = tombstoneWriter;
         this.trimPlanner = trimPlanner;
@@ -45,10 +50,10 @@ final class GroupStreamTrimmer {
     boolean step(PolicySet rules) throws IOException, RetentionException {
         StreamCursor pages = pass;
         if (pages == null) {
-            if (System.nanoTime() - dueNanos < 0) {
+            if (clock.nanoTime() - dueNanos < 0) {
                 return false;
             }
-            dueNanos = System.nanoTime() + intervalNanos;
+            dueNanos = clock.nanoTime() + intervalNanos;
             pages = new StreamCursor(node, OwnStreams.GROUP_PREFIX, this::canTrim);
         }
         pass = null; // after a failure, the next pass starts from the beginning

@@ -1,5 +1,8 @@
 package io.sierra.server.retention;
 
+import io.sierra.server.internal.ConsumerClock;
+import java.util.concurrent.CompletableFuture;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
@@ -50,6 +53,7 @@ public final class Retention implements AutoCloseable {
 
     private final Node node;
     private final RetentionOptions options;
+    private final ConsumerClock clock;
     private final PolicyStore policyStore;
     private final TombstoneWriter tombstoneWriter;
     private final CountRetention countRetention;
@@ -86,7 +90,15 @@ public final class Retention implements AutoCloseable {
      * @param workers the {@code XREADGROUP} groups, whose pending entries must not be trimmed
      */
     public Retention(Node node, StreamGroups workers, RetentionOptions options) {
+        this(node, workers, options, ConsumerClock.SYSTEM);
+    }
+
+    /** Creates a service whose passes are scheduled by {@code clock}. */
+    @Internal
+    public Retention(
+            Node node, StreamGroups workers, RetentionOptions options, ConsumerClock clock) {
         this.node = node;
+        this.clock = clock;
         this.options = options;
         this.policyStore = new PolicyStore(node);
         this.tombstoneWriter = new TombstoneWriter(node, policyStore);
@@ -96,18 +108,21 @@ public final class Retention implements AutoCloseable {
                         node,
                         tombstoneWriter,
                         trimPlanner,
-                        options.pause().multipliedBy(COUNT_COOLDOWN_INTERVALS));
+                        options.pause().multipliedBy(COUNT_COOLDOWN_INTERVALS),
+                        clock);
         this.groupTrimmer =
                 new GroupStreamTrimmer(
                         node,
                         tombstoneWriter,
                         trimPlanner,
-                        options.pause().multipliedBy(GROUP_TRIM_INTERVALS));
+                        options.pause().multipliedBy(GROUP_TRIM_INTERVALS),
+                        clock);
         this.mainTask = newTask("sierra-retention", options.pause(), this::step, this::storeCounts);
         this.deferredTrims = new DeferredTrimQueue(node, policyStore, tombstoneWriter, trimPlanner);
         this.timeTask =
                 newTask("sierra-retention-days", options.pause(), this::stepDays, () -> false);
-        this.deadlineCleaner = new DeadlineRecordCleaner(node, options.pause(), timeTask::throttle);
+        this.deadlineCleaner =
+                new DeadlineRecordCleaner(node, options.pause(), timeTask::throttle, clock);
         SegmentAges ages = node.ages();
         this.timeRetention =
                 ages == null
@@ -140,6 +155,12 @@ public final class Retention implements AutoCloseable {
         node.onShow(this::onShow);
         mainTask.start();
         timeTask.start();
+    }
+
+    /** Wakes the started tasks, as after a step of the clock. Completes when both are idle. */
+    @Internal
+    public CompletableFuture<Void> runDueWork() {
+        return CompletableFuture.allOf(mainTask.runUntilIdle(), timeTask.runUntilIdle());
     }
 
     /** Sets a retention policy, replacing any policy with the same pattern. */
@@ -323,7 +344,7 @@ public final class Retention implements AutoCloseable {
         }
         PolicySet rules =
                 (appliedPolicies == null ? policyStore.latest() : policyStore.refresh()).rules();
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         if (!Objects.equals(rules, appliedPolicies)) {
             appliedPolicies = rules;
             appliedSinceNanos = now;

@@ -4,6 +4,7 @@ import static io.sierra.server.testing.RealCluster.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
@@ -30,7 +31,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @IntegrationTest
 class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
     private void clean(int daysLater) throws Exception {
-        new DeadlineRecordCleaner(server.node(), Duration.ofSeconds(1), () -> true)
+        new DeadlineRecordCleaner(
+                        server.node(), Duration.ofSeconds(1), () -> true, ConsumerClock.SYSTEM)
                 .clean(System.currentTimeMillis() + Duration.ofDays(daysLater).toMillis());
     }
 

@@ -4,6 +4,7 @@ import static io.sierra.server.testing.RealCluster.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespReply;
@@ -188,7 +189,8 @@ final class RejectionReasonTest extends AbstractSingleNodeTest {
         calls.ok("ETRIM {a}before KEEP 0");
         calls.ok("ETRIM {a}after KEEP 0");
 
-        new DeadlineRecordCleaner(server.node(), Duration.ofSeconds(1), () -> true)
+        new DeadlineRecordCleaner(
+                        server.node(), Duration.ofSeconds(1), () -> true, ConsumerClock.SYSTEM)
                 .clean(System.currentTimeMillis() + Duration.ofDays(1).toMillis());
 
         assertThat(log()).containsOnlyOnce("secret");

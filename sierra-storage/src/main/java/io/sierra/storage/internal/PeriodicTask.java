@@ -1,5 +1,8 @@
 package io.sierra.storage.internal;
 
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CompletableFuture;
+import java.util.List;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
@@ -19,6 +22,7 @@ public final class PeriodicTask {
     private final Duration interval;
     private final CountDownLatch stopRequested = new CountDownLatch(1);
     private final Semaphore wakeUps = new Semaphore(0);
+    private final List<CompletableFuture<Void>> idleWaiters = new CopyOnWriteArrayList<>();
     private final Thread thread;
     private long busySinceNanos = System.nanoTime();
 
@@ -56,7 +60,13 @@ public final class PeriodicTask {
     private void run(BooleanSupplier step, Runnable finalStep) {
         boolean isRunning = true;
         while (isRunning) {
-            isRunning = step.getAsBoolean() ? throttle() : awaitNextStep();
+            List<CompletableFuture<Void>> earlier = List.copyOf(idleWaiters);
+            boolean hasMore = step.getAsBoolean();
+            if (!hasMore) {
+                idleWaiters.removeAll(earlier);
+                earlier.forEach(waiter -> waiter.complete(null));
+            }
+            isRunning = hasMore ? throttle() : awaitNextStep();
         }
         finalStep.run();
     }
@@ -78,6 +88,17 @@ public final class PeriodicTask {
         if (wakeUps.availablePermits() == 0) {
             wakeUps.release();
         }
+    }
+
+    /**
+     * Wakes the task. The result completes when a step that starts after this call reports no
+     * backlog, and never if the task stops first. Any thread.
+     */
+    public CompletableFuture<Void> runUntilIdle() {
+        CompletableFuture<Void> idle = new CompletableFuture<>();
+        idleWaiters.add(idle);
+        wake();
+        return idle;
     }
 
     /** Sleeps as long as the task has just worked; returns false if the task must stop. */

@@ -64,6 +64,27 @@ final class PeriodicTaskTest {
     }
 
     @Test
+    void runUntilIdle_completesAfterTheBacklog() {
+        CountDownLatch backlog = new CountDownLatch(3);
+        PeriodicTask task =
+                new PeriodicTask(
+                        "task",
+                        NEVER,
+                        () -> {
+                            backlog.countDown();
+                            return backlog.getCount() > 0;
+                        },
+                        () -> {});
+        var remaining = task.runUntilIdle().thenApply(_ -> backlog.getCount());
+
+        task.start();
+
+        assertThat(remaining.join()).isZero();
+        task.runUntilIdle().join(); // ends the endless interval
+        assertThat(task.stop()).isTrue();
+    }
+
+    @Test
     void stop_beforeStart_runsNothingAndEndsPauses() {
         PeriodicTask task = new PeriodicTask("task", NEVER, () -> calls.add("step"));
         assertThat(task.isStopped()).isFalse();
