@@ -178,7 +178,7 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
     @ValueSource(ints = {0, 2})
     @SystemTest
     void morePendingDeadlinesThanExemptions_allSurvive(int daysLater) throws Exception {
-        int count = DeadlineRecordCleaner.MAX_EXEMPT_STREAMS + 5;
+        int count = DeadlineTombstonePlanner.MAX_EXEMPT_STREAMS + 5;
         place("{a}paid");
         calls.ok("EAPPEND {a}paid Paid");
         calls.ok("MULTI");
@@ -191,6 +191,43 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
 
         assertThat(recordStreams()).hasSize(count);
         assertThat(pending()).isEqualTo(count);
+    }
+
+    @Test
+    void finishedRecords_areRemovedAmongManyPendingOnes() throws Exception {
+        int count = DeadlineTombstonePlanner.MAX_EXEMPT_STREAMS + 50;
+        for (int i = 0; i < count; i++) {
+            calls.ok("ELATER +365d {a}plan-" + i + " RenewalDue");
+            if (i % 10 == 0) {
+                calls.ok("ELATER +30m {a}order-" + i + " PaymentExpired");
+                calls.ok("EAPPEND {a}order-" + i + " Paid");
+            }
+        }
+
+        clean(0);
+
+        assertThat(recordStreams()).hasSize(count).allMatch(name -> name.contains("plan"));
+        assertThat(calls.tombstones("PrefixExpired", PARTITIONS)).hasSize(2);
+        restart();
+        assertThat(pending()).isEqualTo(count);
+    }
+
+    @Test
+    void oldDeadlineThatFinishes_isRemovedWithoutCoveringTheEventsSince() throws Exception {
+        calls.ok("ELATER +365d {a}old Due");
+        calls.repeat(FinishedDeadlines.MAX_DISTANCE + 1, "EAPPEND {a}other Noted");
+        calls.ok("ELATER +365d {a}old Due");
+        calls.ok("ELATER +365d {a}old Due");
+
+        clean(0);
+
+        assertThat(calls.ok("ECOUNT PREFIX $deadline-").get("events").number()).isOne();
+        assertThat(calls.tombstones("PrefixExpired", PARTITIONS))
+                .hasSize(2)
+                .first()
+                .asString()
+                .contains("\"first_sequence\":0,", "\"last_sequence\":0");
+        assertThat(pending()).isOne();
     }
 
     @Test
