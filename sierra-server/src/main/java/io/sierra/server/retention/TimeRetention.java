@@ -5,6 +5,7 @@ import static io.sierra.storage.read.internal.EventViews.streamIdOf;
 import static io.sierra.storage.read.internal.EventViews.tombstoneOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.function.IntPredicate;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.EventSelection;
@@ -13,7 +14,6 @@ import io.sierra.protocol.event.internal.ReasonRecord;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.internal.StreamCursor;
 import io.sierra.storage.age.SegmentAges;
@@ -29,7 +29,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -46,6 +45,9 @@ import org.agrona.collections.IntHashSet;
  * Applies the {@code DAYS} policies to the partitions that this node leads. Once a day, it writes
  * one prefix tombstone for each policy and partition that has old events. The tombstone exempts
  * streams that consumer groups may need; those streams are trimmed individually. Not thread-safe.
+ *
+ * <p>Each tombstone begins where the previous one ended, whichever node wrote it. A stream that has
+ * lost its exemption since then is first trimmed individually.
  */
 final class TimeRetention {
     /** Interval between a policy's tombstones: just under a day, because checks run late. */
@@ -70,7 +72,7 @@ final class TimeRetention {
     private final SegmentAges ages;
     private final TombstoneWriter tombstoneWriter;
     private final TrimPlanner trimPlanner;
-    private final BooleanSupplier throttle;
+    private final Pause pause;
     private final byte[] name = new byte[StreamId.MAX_LENGTH_BYTES];
     private final Map<PolicyPartition, Long> dueMillis = new HashMap<>();
     private final Map<PolicyPartition, ExpiredRange> expiredRanges = new HashMap<>();
@@ -86,11 +88,6 @@ final class TimeRetention {
     private record ExpiredRange(long end, List<String> except, long latestMillis) {
         static final ExpiredRange NOTHING =
                 new ExpiredRange(0, List.of(), TrimTombstoneMetadata.UNKNOWN);
-
-        /** Returns the first sequence that a new tombstone with the given exemptions must cover. */
-        long endFor(List<String> newExemptions) {
-            return new HashSet<>(newExemptions).containsAll(except) ? end : 0;
-        }
     }
 
     /** {@code throttle} pauses during long work, and returns false if the task must stop. */
@@ -104,14 +101,16 @@ final class TimeRetention {
         this.ages = ages;
         this.tombstoneWriter = tombstoneWriter;
         this.trimPlanner = trimPlanner;
-        this.throttle = throttle;
+        this.pause = new Pause(throttle);
     }
 
     /** Checks the clock and writes the due tombstones. Returns false, meaning no more work. */
     boolean step(PolicySet rules) throws IOException, RetentionException {
         List<Rule> byDays = rules.ofKind(Rule.Keep.DAYS);
         dueMillis.keySet().removeIf(task -> !byDays.contains(task.rule));
-        expiredRanges.keySet().removeIf(task -> !byDays.contains(task.rule));
+        expiredRanges
+                .keySet()
+                .removeIf(task -> !byDays.contains(task.rule) || !node.leads(task.partitionId));
         if (byDays.isEmpty()) {
             ages.watch().pause();
             return false;
@@ -138,7 +137,7 @@ final class TimeRetention {
 
     private boolean applyPolicy(PolicySet rules, PolicyPartition task, long nowMillis)
             throws IOException, RetentionException {
-        pauseOrStop();
+        pause.orStop();
         long end = node.agedEnd(task.partitionId, Duration.ofDays(task.rule.count()));
         if (end == 0) {
             dueMillis.put(task, nowMillis + CHECK_MILLIS);
@@ -161,44 +160,65 @@ final class TimeRetention {
         return true;
     }
 
-    private void pauseOrStop() throws RetentionException {
-        if (!throttle.getAsBoolean()) {
-            throw new RetentionException(new Failure.ShuttingDown());
-        }
-    }
-
     private StreamCursor streamsOf(PolicyPartition task) {
         return task.rule.streams(node, id -> id == task.partitionId);
+    }
+
+    /** Lists the streams of an exemption: a stream id, or a prefix followed by {@code *}. */
+    private StreamCursor streamsOf(String pattern, PolicyPartition task) {
+        IntPredicate partition = id -> id == task.partitionId;
+        return pattern.endsWith("*")
+                ? new StreamCursor(node, pattern.substring(0, pattern.length() - 1), partition)
+                : new StreamCursor(node, pattern, List.of(StreamId.of(pattern)), partition);
     }
 
     /** Expires the policy's events before sequence {@code end}. Returns false if it must retry. */
     private boolean expirePrefix(PolicySet rules, PolicyPartition task, long end)
             throws IOException, RetentionException {
-        if (!hasStreams(task)) {
-            return true;
-        }
         List<StreamIdWithPartitionKey> grouped = streamsNeededByGroups(task);
         if (grouped.size() > MAX_EXEMPT_STREAMS
                 || grouped.stream().anyMatch(stream -> stream.id().toString().endsWith("*"))) {
             return trimAll(rules, task, end); // a prefix tombstone cannot exempt the streams
         }
-        List<String> except = new ArrayList<>(rules.within(task.rule));
+        return expireAllExcept(grouped, rules, task, end) && trimEach(rules, task, end, grouped);
+    }
+
+    /** Extends the expired range to {@code end}. Returns false if it must retry. */
+    private boolean expireAllExcept(
+            List<StreamIdWithPartitionKey> grouped, PolicySet rules, PolicyPartition task, long end)
+            throws IOException, RetentionException {
         Set<StreamId> exempt =
                 grouped.stream().map(StreamIdWithPartitionKey::id).collect(Collectors.toSet());
+        long oldest = oldestSequence(rules, task, exempt);
+        if (oldest >= end) {
+            return true;
+        }
+        List<String> except = new ArrayList<>(rules.within(task.rule));
         exempt.stream().map(StreamId::toString).sorted().forEach(except::add);
         ExpiredRange before =
                 expiredRanges.containsKey(task)
                         ? Objects.requireNonNull(expiredRanges.get(task))
                         : lastExpiredRange(task);
-        long first = before.endFor(except);
+        for (String pattern : before.except) {
+            if (!except.contains(pattern)
+                    && !trimCompletely(rules, task, end, streamsOf(pattern, task), exempt)) {
+                return false;
+            }
+        }
+        if (end <= before.end) {
+            expiredRanges.put(task, before); // formerly exempt streams may still have events in it
+            return true;
+        }
+        long first = Math.max(before.end, oldest);
         ExpiryCandidates expiring = find(rules, task, exempt, first, end);
-        if (expiring.separate.size() > MAX_EXEMPT_STREAMS) {
-            return trimAll(rules, task, end);
-        }
-        if (!trimEach(rules, task, end, List.copyOf(expiring.separate))) {
-            return false;
-        }
         if (!expiring.separate.isEmpty()) {
+            boolean isTrimmed =
+                    expiring.separate.size() > MAX_EXEMPT_STREAMS
+                            ? trimCompletely(rules, task, end, streamsOf(task), exempt)
+                            : trimEach(rules, task, end, List.copyOf(expiring.separate));
+            if (!isTrimmed) {
+                return false;
+            }
             expiring = find(rules, task, exempt, first, end);
         }
         long events = expiring.events;
@@ -206,7 +226,12 @@ final class TimeRetention {
         if (events > 0) {
             NewEvent tombstone =
                     ExpiryOrders.prefix(
-                            task.partitionId, task.rule.name(), except, first, end, latestMillis);
+                            task.partitionId,
+                            task.rule.name(),
+                            except,
+                            before.end,
+                            end,
+                            latestMillis);
             Command.Append append = new Command.Append(Erasure.keyOf(task.partitionId), tombstone);
             if (!streamsNeededByGroups(task).equals(grouped)
                     || !write(
@@ -215,8 +240,64 @@ final class TimeRetention {
                 return false;
             }
         }
-        expiredRanges.put(task, new ExpiredRange(Math.max(first, end), except, latestMillis));
-        return trimEach(rules, task, end, grouped);
+        expiredRanges.put(task, new ExpiredRange(end, except, latestMillis));
+        return true;
+    }
+
+    /**
+     * Returns the first sequence of the policy's streams that are not exempt, or 0 if there are
+     * many. A rarely used policy writes no tombstones from which a later pass could continue.
+     */
+    private long oldestSequence(PolicySet rules, PolicyPartition task, Set<StreamId> exempt)
+            throws IOException {
+        StreamCursor pages = streamsOf(task);
+        List<StreamIdWithPartitionKey> streams = keyed(pages.next(2 * MAX_EXEMPT_STREAMS));
+        if (pages.hasMore()) {
+            return 0;
+        }
+        long oldest = Long.MAX_VALUE;
+        for (StreamIdWithPartitionKey stream : expiringAmong(streams, rules, task, exempt)) {
+            oldest = Math.min(oldest, trimPlanner.firstSequence(stream));
+        }
+        return oldest;
+    }
+
+    private static List<StreamIdWithPartitionKey> expiringAmong(
+            List<StreamIdWithPartitionKey> streams,
+            PolicySet rules,
+            PolicyPartition task,
+            Set<StreamId> exempt) {
+        return streams.stream()
+                .filter(stream ->
+                        task.rule.equals(rules.of(stream.id())) && !exempt.contains(stream.id()))
+                .toList();
+    }
+
+    /**
+     * Trims the listed streams that are not exempt. Returns false unless all of their events before
+     * {@code end} are gone, because a stream must lose its oldest events first.
+     */
+    private boolean trimCompletely(
+            PolicySet rules,
+            PolicyPartition task,
+            long end,
+            StreamCursor pages,
+            Set<StreamId> exempt)
+            throws IOException, RetentionException {
+        while (pages.hasMore()) {
+            List<StreamIdWithPartitionKey> streams =
+                    expiringAmong(keyed(pages.next(MAX_EXEMPT_STREAMS)), rules, task, exempt);
+            if (!tombstoneWriter.hasCapacity(task.partitionId)
+                    || !trimEach(rules, task, end, streams)) {
+                return false;
+            }
+            for (StreamIdWithPartitionKey stream : streams) {
+                if (trimPlanner.firstSequence(stream) < end) {
+                    return false;
+                }
+            }
+        }
+        return true;
     }
 
     /** Returns the policy's streams that a consumer group may need, up to a limit. */
@@ -255,7 +336,7 @@ final class TimeRetention {
         return streams;
     }
 
-    /** Returns the policy's streams that have ever had an {@code XREADGROUP} group. */
+    /** Returns the policy's streams that have records of {@code XREADGROUP} groups. */
     private List<StreamIdWithPartitionKey> streamsWithGroups(PolicyPartition task)
             throws IOException {
         StreamCursor logs =
@@ -292,11 +373,6 @@ final class TimeRetention {
         return streams.stream().map(StreamIdWithPartitionKey::of).toList();
     }
 
-    private boolean hasStreams(PolicyPartition task) throws IOException {
-        StreamCursor pages = streamsOf(task);
-        return !pages.next(/* count= */ 1).isEmpty() || pages.hasMore();
-    }
-
     /** Writes tombstones; returns false if the clock has jumped or the policies have changed. */
     private boolean write(PolicySet rules, List<TombstoneWriter.Tombstone> found)
             throws IOException, RetentionException {
@@ -327,7 +403,7 @@ final class TimeRetention {
                                     watermark,
                                     event -> isOfOtherPrefix(event, task.rule, found));
             last = next == ScanRange.NO_MORE ? first - 1 : next;
-            pauseOrStop();
+            pause.orStop();
         }
         return found.isEmpty() ? ExpiredRange.NOTHING : found.getFirst();
     }
@@ -394,7 +470,7 @@ final class TimeRetention {
                                         }
                                         return true;
                                     });
-            pauseOrStop();
+            pause.orStop();
         }
         return expiring;
     }
@@ -406,7 +482,7 @@ final class TimeRetention {
         StreamCursor pages = new StreamCursor(node, ReasonRecord.PREFIX, id -> id == partitionId);
         while (pages.hasMore()) {
             pages.next(MAX_EXEMPT_STREAMS).forEach(each -> hashes.add(each.streamId().hashCode()));
-            pauseOrStop();
+            pause.orStop();
         }
         return event ->
                 !hashes.isEmpty()
@@ -435,7 +511,7 @@ final class TimeRetention {
                 if (tombstone != null) {
                     found.add(tombstone);
                 }
-                pauseOrStop();
+                pause.orStop();
             }
         }
         return write(rules, found);

@@ -126,6 +126,18 @@ final class TrimPlanner {
                         rule, rule != null && rule.keep() == Rule.Keep.DAYS ? trim.byAge() : trim);
     }
 
+    /** Returns the sequence of the stream's oldest event, or {@link Long#MAX_VALUE} if none. */
+    long firstSequence(StreamIdWithPartitionKey stream) throws IOException {
+        return FirstEvent.inStream(
+                        node.reader(),
+                        stream.id(),
+                        stream.key(),
+                        ScanRange.ascending(0, Long.MAX_VALUE),
+                        watermarkOf(stream),
+                        EventView::partitionSequence)
+                .orElse(Long.MAX_VALUE);
+    }
+
     /** Returns the stream's first version at or after a sequence, or else its next version. */
     long firstVersionFrom(StreamIdWithPartitionKey stream, long sequence) throws IOException {
         long low = 0;

@@ -112,6 +112,57 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
         calls.awaitFirst("t-{a}-keep", -1);
     }
 
+    @ParameterizedTest
+    @CsvSource({"t-{a}-keep, false", "t-{a}-k*, true"})
+    void streamThatLosesItsExemption_isTrimmedIndividually(String pattern, boolean restarts)
+            throws Exception {
+        calls.ok("ERETAIN t-* DAYS 1");
+        calls.ok("ERETAIN " + pattern + " FOREVER");
+        calls.append("t-{a}-keep", 2);
+        calls.ok("EERASE t-{a}-keep - +");
+        calls.append("t-{a}", 2);
+        endDay();
+        passDays(1);
+        calls.awaitFirst("t-{a}", -1);
+        calls.append("t-{a}", 1);
+        calls.append("t-{a}-keep", 1);
+        endDay();
+
+        calls.ok("ERETAIN " + pattern + " REMOVE");
+        if (restarts) {
+            restart();
+        }
+        passDays(1);
+        calls.awaitFirst("t-{a}", -1);
+
+        assertThat(calls.first("t-{a}-keep")).isEqualTo(-1);
+        assertThat(calls.tombstones("PrefixExpired", PARTITIONS))
+                .hasSize(2)
+                .last()
+                .asString()
+                .doesNotContain("\"first_sequence\":0", "keep");
+    }
+
+    @Test
+    void lostExemption_outlastsALongerPolicy() throws Exception {
+        calls.ok("ERETAIN t-* DAYS 1");
+        calls.ok("ERETAIN t-{a}-keep FOREVER");
+        for (int day = 0; day < 2; day++) {
+            calls.append("t-{a}-keep", 1);
+            calls.append("t-{a}", 1);
+            endDay();
+        }
+        passDays(1);
+        calls.awaitFirst("t-{a}", -1);
+
+        calls.ok("ERETAIN t-* DAYS 2");
+        calls.ok("ERETAIN t-{a}-keep REMOVE");
+        restart();
+        calls.awaitFirst("t-{a}-keep", 1);
+        passDays(1);
+        calls.awaitFirst("t-{a}-keep", -1);
+    }
+
     /** A prefix tombstone cannot exempt a stream whose name ends with {@code *}. */
     @ParameterizedTest
     @CsvSource({"t-{a}-jobs, 1", "t-{a}*, 0"})
