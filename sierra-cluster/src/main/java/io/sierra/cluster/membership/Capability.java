@@ -37,7 +37,9 @@ public enum Capability {
     @Internal
     RELEASED_EVENTS(Protocol.WITH_RELEASED_EVENTS, "RELEASE"),
     @Internal
-    HELD_STREAMS(Protocol.WITH_HELD_STREAMS, "HOLD");
+    HELD_STREAMS(Protocol.WITH_HELD_STREAMS, "HOLD"),
+    @Internal
+    GROUP_CLEANUP(Protocol.WITH_GROUP_CLEANUP, "the cleanup of deleted consumer groups");
 
     private final int protocol;
     private final String title;

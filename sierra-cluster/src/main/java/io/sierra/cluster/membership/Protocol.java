@@ -118,8 +118,11 @@ public record Protocol(int newest, int oldest) {
     /** First version that leaves a held stream of a consumer group with its member. */
     static final int WITH_HELD_STREAMS = 12;
 
+    /** First version that drops a loaded consumer group once all of its records are trimmed. */
+    static final int WITH_GROUP_CLEANUP = 13;
+
     /** The range that this release supports. */
-    public static final Protocol OWN = new Protocol(12, 1);
+    public static final Protocol OWN = new Protocol(13, 1);
 
     /** Assumed for nodes that report no range, which predate version 2. */
     static final Protocol FIRST = new Protocol(1, 1);

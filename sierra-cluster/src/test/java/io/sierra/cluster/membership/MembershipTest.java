@@ -121,10 +121,10 @@ final class MembershipTest {
     @Test
     void onHello_withoutCommonProtocolVersion_isRejected() {
         Membership membership = node(THREE, OF_THREE);
-        assertThat(membership.onHello(1, 1, with(Resize.NONE, new Protocol(14, 13))))
+        assertThat(membership.onHello(1, 1, with(Resize.NONE, new Protocol(15, 14))))
                 .isEqualTo(
                         "no common cluster protocol: the other node runs version 9.9 with"
-                                + " protocols 13 to 14, but this node supports protocols 1 to 12."
+                                + " protocols 14 to 15, but this node supports protocols 1 to 13."
                                 + " Upgrade the older node to an intermediate release first");
         assertThat(membership.isMember(1)).isFalse();
 

@@ -1,5 +1,7 @@
 package io.sierra.server.groups;
 
+import io.sierra.storage.read.EventReader;
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.StreamId;
 import java.io.IOException;
@@ -66,6 +68,23 @@ final class GroupCache {
 
     Set<StreamId> ids() {
         return states.keySet();
+    }
+
+    /** Drops the groups that were deleted through another node, and have no records left. */
+    void dropDeleted(Node node) throws IOException {
+        EventReader reader = node.reader();
+        for (Map.Entry<StreamId, Entry> known : Map.copyOf(states).entrySet()) {
+            StreamId id = known.getKey();
+            PartitionKey key = id.defaultPartitionKey();
+            int partitionId = node.partitioning().partitionOf(key);
+            if (node.failureOf(partitionId) == null) {
+                long watermark = reader.watermark(partitionId);
+                if (reader.streamVersion(id, key, watermark) > get(id).version()
+                        && reader.firstVersion(id, key, watermark) < 0) {
+                    states.remove(id, known.getValue());
+                }
+            }
+        }
     }
 
     /** Runs a load after the group's earlier loads. */

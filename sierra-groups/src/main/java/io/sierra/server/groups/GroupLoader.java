@@ -111,6 +111,12 @@ final class GroupLoader {
                 return withChanges(withSnapshot(found, entry), last);
             }
         }
+        if (!hasChanges
+                && known.version() >= 0
+                && new Scan(0, known.version(), /* isBackwards= */ true).next() == null) {
+            // The group was deleted, and all of its records have been trimmed since.
+            return StoredGroup.of(last, new byte[0], Form.COMPLETE, /* state= */ null);
+        }
         return hasChanges && known.version() < 0
                 ? StoredGroup.of(last, new byte[0], Form.SNAPSHOT_LOST, /* state= */ null)
                 : withChanges(known, last);

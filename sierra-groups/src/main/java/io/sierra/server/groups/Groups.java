@@ -573,8 +573,8 @@ public final class Groups implements AutoCloseable {
     }
 
     /**
-     * Visits the first 1,000 groups by name, loading one at a time. Skips groups that are stored in
-     * an offline partition or are too large to load.
+     * Visits the first 1,000 existing groups by name, loading one at a time. Skips groups that are
+     * stored in an offline partition or are too large to load.
      */
     public void forEach(Consumer<Status> visitor) throws IOException {
         PartitionEnds.requireKnown(node);
@@ -647,23 +647,34 @@ public final class Groups implements AutoCloseable {
         FailedEventReader events = new FailedEventReader(reader);
         long[] listed = new long[ends.length];
         Arrays.setAll(listed, id -> isListed.test(id) && !isOffline(id) ? ends[id] : 0);
-        StreamPage page =
-                reader.listStreams(new StreamRange(STREAM_PREFIX, new byte[0]), MAX_LISTED, listed);
-        for (ListedStream stream : page.streams()) {
-            GroupStateStream state = new GroupStateStream(node, stream.streamId(), cache, clock);
-            if (stream.partitionId() != state.partitionId()) {
-                continue; // stray events under another partition key
+        StreamRange rest = new StreamRange(STREAM_PREFIX, new byte[0]);
+        int remaining = MAX_LISTED;
+        while (remaining > 0) {
+            StreamPage page = reader.listStreams(rest, MAX_LISTED, listed);
+            for (ListedStream stream : page.streams()) {
+                GroupStateStream state =
+                        new GroupStateStream(node, stream.streamId(), cache, clock);
+                if (remaining == 0 || stream.partitionId() != state.partitionId()) {
+                    continue; // beyond the limit, or stray events under another partition key
+                }
+                state.refresh(reader);
+                ConsumerGroup group = withLiveMembers(state);
+                if (group != null) {
+                    remaining--;
+                    String name = GroupStateStream.nameOf(stream.streamId());
+                    long lag =
+                            state.options().isUnstarted()
+                                    ? 0
+                                    : group.lag(lags::of) + retries.of(group);
+                    GroupReporter reporter =
+                            new GroupReporter(group, events, isVisible).withoutDeleted();
+                    visitor.accept(new GroupSummary(name, reporter.group(), lag), reporter, state);
+                }
             }
-            state.refresh(reader);
-            ConsumerGroup group = withLiveMembers(state);
-            if (group != null) {
-                String name = GroupStateStream.nameOf(stream.streamId());
-                long lag =
-                        state.options().isUnstarted() ? 0 : group.lag(lags::of) + retries.of(group);
-                GroupReporter reporter =
-                        new GroupReporter(group, events, isVisible).withoutDeleted();
-                visitor.accept(new GroupSummary(name, reporter.group(), lag), reporter, state);
+            if (!page.hasMore()) {
+                return;
             }
+            rest = rest.after(page.goesOnAfter().orElseThrow().utf8());
         }
     }
 

@@ -2,6 +2,7 @@ package io.sierra.server.groups;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.storage.read.internal.FirstEvent;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.PartitionKey;
@@ -99,6 +100,30 @@ public final class PositionStreams {
                             return isState;
                         });
         return end[0];
+    }
+
+    /** Returns true if the event at a version of a group's stream deletes the group. */
+    @Internal
+    public static boolean isDeletion(Node node, StreamId streamId, long version)
+            throws IOException {
+        PartitionKey key = streamId.defaultPartitionKey();
+        return FirstEvent.inStream(
+                        node.reader(),
+                        streamId,
+                        key,
+                        ScanRange.ascending(version, version),
+                        node.reader().watermark(node.partitioning().partitionOf(key)),
+                        event ->
+                                event.payloadLengthBytes() == 0
+                                        && new String(event.storedName(), UTF_8)
+                                                .equals(OwnEvents.GROUP_DELETED))
+                .orElse(false);
+    }
+
+    /** Frees the states that a node has cached for groups whose records are all trimmed. */
+    @Internal
+    public static void dropDeletedFromCache(Node node) throws IOException {
+        GroupCache.of(node).dropDeleted(node);
     }
 
     /** Returns true if one of a group's newest {@code count} records stems from failed streams. */

@@ -1,5 +1,7 @@
 package io.sierra.server.groups;
 
+import java.util.Set;
+import java.util.HashSet;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.Internal;
@@ -160,13 +162,14 @@ public final class SetAsideStreams {
         if (known != null && known.version() >= lastVersion) {
             return;
         }
-        Summary summary = summaryOf(load(id));
+        GroupStateStream stream = load(id);
+        Summary summary = summaryOf(stream);
         if (known != null && known.version() >= summary.version()) {
             return; // read from a replica that lags
         }
         long otherBytes = heldBytes - (known == null ? 0 : known.bytes());
         long maxBytes = summary.usesParking() ? limitBytes : limitBytes / 2;
-        if (otherBytes + summary.bytes() <= maxBytes) {
+        if (stream.group() != null && otherBytes + summary.bytes() <= maxBytes) {
             groups.put(id, summary);
             heldBytes = otherBytes + summary.bytes();
         } else if (summary.usesParking()) {
@@ -241,14 +244,26 @@ public final class SetAsideStreams {
         Arrays.setAll(ends, id -> isOnline(id) ? node.reader().watermark(id) : 0);
         StreamRange all = new StreamRange(Groups.STREAM_PREFIX, new byte[0]);
         StreamRange rest = all;
+        Set<StreamId> unlisted = new HashSet<>(groups.keySet());
         while (rest != null) {
             StreamPage page = node.reader().listStreams(rest, PAGE_STREAMS, ends);
             for (ListedStream listed : page.streams()) {
                 if (listed.partitionId() == partitionOf(listed.streamId())) {
+                    unlisted.remove(listed.streamId());
                     read(listed.streamId(), listed.lastVersion());
                 }
             }
             rest = page.goesOnAfter().map(name -> all.after(name.utf8())).orElse(null);
+        }
+        unlisted.forEach(this::forgetUnlessParking);
+    }
+
+    /** A group that can park streams stays until its deletion is read from its own stream. */
+    private void forgetUnlessParking(StreamId id) {
+        Summary known = Objects.requireNonNull(groups.get(id));
+        if (!known.usesParking()) {
+            groups.remove(id);
+            heldBytes -= known.bytes();
         }
     }
 

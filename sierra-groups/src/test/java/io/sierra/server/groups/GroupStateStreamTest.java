@@ -3,6 +3,7 @@ package io.sierra.server.groups;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
@@ -95,6 +96,28 @@ final class GroupStateStreamTest {
 
     private void fail(int first, int count) throws Exception {
         writer.change(group -> withFailures(group, first, count));
+    }
+
+    @Test
+    void nodeThatMissedTheDeletion_dropsTheGroupOnceAllRecordsAreTrimmed() throws Exception {
+        GroupStateStream lagging = otherNode();
+        writer.delete();
+        EraseOrder trim =
+                Objects.requireNonNull(
+                        ExpiryOrders.trim(
+                                node.reader(),
+                                /* partitionId= */ 0,
+                                ID,
+                                ID.defaultPartitionKey(),
+                                node.reader().watermark(0),
+                                writer.nextVersion(),
+                                /* id= */ null,
+                                /* user= */ null));
+        var _ = BlockingAppend.to(node, new Command.Append(trim.partitionKey(), trim.event()));
+
+        lagging.refresh();
+
+        assertThat(lagging.group()).isNull();
     }
 
     private byte[] payloadAt(long version) throws IOException {

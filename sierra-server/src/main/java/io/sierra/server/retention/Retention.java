@@ -39,7 +39,7 @@ public final class Retention implements AutoCloseable {
     /** Cooldown of a partition after {@code EVENTS} tombstones, in task intervals. */
     private static final int COUNT_COOLDOWN_INTERVALS = 30;
 
-    /** Time between passes over the {@code $group-} streams, in task intervals. */
+    /** Time between passes over the streams of consumer groups, in task intervals. */
     private static final int GROUP_TRIM_INTERVALS = 60;
 
     /** Maximum delay before this node's counts of expired events are stored for other nodes. */
@@ -58,6 +58,7 @@ public final class Retention implements AutoCloseable {
     private final TombstoneWriter tombstoneWriter;
     private final CountRetention countRetention;
     private final GroupStreamTrimmer groupTrimmer;
+    private final DeletedGroupCleaner groupCleaner;
     private final DeferredTrimQueue deferredTrims;
     private final DeadlineRecordCleaner deadlineCleaner;
     private final PeriodicTask mainTask;
@@ -113,6 +114,14 @@ public final class Retention implements AutoCloseable {
         this.groupTrimmer =
                 new GroupStreamTrimmer(
                         node,
+                        tombstoneWriter,
+                        trimPlanner,
+                        options.pause().multipliedBy(GROUP_TRIM_INTERVALS),
+                        clock);
+        this.groupCleaner =
+                new DeletedGroupCleaner(
+                        node,
+                        workers,
                         tombstoneWriter,
                         trimPlanner,
                         options.pause().multipliedBy(GROUP_TRIM_INTERVALS),
@@ -340,7 +349,8 @@ public final class Retention implements AutoCloseable {
                         SystemStreamKind.Names.RETENTION_ENABLED, state -> state, /* user= */ null);
                 return false;
             }
-            return groupTrimmer.step(policyStore.rules());
+            FailureCollector failures = new FailureCollector();
+            return trimGroups(policyStore.rules(), failures) || failures.throwIfAny();
         }
         PolicySet rules =
                 (appliedPolicies == null ? policyStore.latest() : policyStore.refresh()).rules();
@@ -352,7 +362,7 @@ public final class Retention implements AutoCloseable {
         }
         FailureCollector failures = new FailureCollector();
         boolean hasMore = failures.attempt(() -> countRetention.step(rules));
-        hasMore |= failures.attempt(() -> groupTrimmer.step(rules));
+        hasMore |= trimGroups(rules, failures);
         hasMore |= failures.attempt(deferredTrims::step);
         long countDelayNanos =
                 Math.min((now - appliedSinceNanos) / COUNT_DELAY_DIVISOR, MAX_COUNT_DELAY_NANOS);
@@ -361,6 +371,11 @@ public final class Retention implements AutoCloseable {
             hasMore |= failures.attempt(this::storeCounts);
         }
         return hasMore || failures.throwIfAny();
+    }
+
+    private boolean trimGroups(PolicySet rules, FailureCollector failures) {
+        boolean hasMore = failures.attempt(() -> groupCleaner.step(rules));
+        return failures.attempt(() -> groupTrimmer.step(rules)) || hasMore;
     }
 
     private boolean stepDays() throws IOException, RetentionException {

@@ -2,6 +2,10 @@ package io.sierra.server.streams;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.Set;
+import java.util.LinkedHashSet;
+import io.sierra.storage.read.ListedStream;
+import io.sierra.storage.read.StreamPage;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
@@ -109,6 +113,7 @@ public final class GroupOverview {
         return groups.loaded();
     }
 
+    /** Returns the first streams that have groups. */
     private List<StreamId> streams(EventReader reader, IntPredicate isListed) throws IOException {
         long[] ends = reader.watermarks(node.partitioning());
         Arrays.setAll(
@@ -118,12 +123,29 @@ public final class GroupOverview {
                                         && !(node.failureOf(id) instanceof Failure.PartitionFailed)
                                 ? ends[id]
                                 : 0);
-        return reader.listStreams(LOGS, MAX_STREAMS, ends).streams().stream()
-                .map(log -> log.streamId().toString().substring(PendingStreams.PREFIX.length()))
-                .filter(name -> !name.isEmpty())
-                .distinct()
-                .map(StreamId::of)
-                .toList();
+        Set<StreamId> streams = new LinkedHashSet<>();
+        StreamRange rest = LOGS;
+        while (rest != null && streams.size() < MAX_STREAMS) {
+            StreamPage page = reader.listStreams(rest, MAX_STREAMS, ends);
+            for (ListedStream log : page.streams()) {
+                String name = log.streamId().toString().substring(PendingStreams.PREFIX.length());
+                if (!name.isEmpty()
+                        && streams.size() < MAX_STREAMS
+                        && mayHaveGroups(StreamId.of(name), log, reader)) {
+                    streams.add(StreamId.of(name));
+                }
+            }
+            rest = page.goesOnAfter().map(name -> LOGS.after(name.utf8())).orElse(null);
+        }
+        return List.copyOf(streams);
+    }
+
+    private boolean mayHaveGroups(StreamId stream, ListedStream log, EventReader reader) {
+        try {
+            return groups.hasReportedGroups(stream) || !groups.areAllDeleted(log, reader);
+        } catch (IOException _) {
+            return true; // one unreadable log must not fail the listing
+        }
     }
 
     /** Asks without evicting other streams. The answer is absent if that leaves no room. */

@@ -112,15 +112,23 @@ final class RequestLogReplayer {
 
     private void skipGap(long gapEnd) throws IOException {
         log.refreshFromLeader(); // the snapshot that allowed the trim may be very recent
-        if (!skipToSnapshot()) {
+        if (skipToSnapshot()) {
+            return;
+        }
+        if (log.read(0, gapEnd).isEmpty()) {
+            // A log is trimmed without a snapshot only after all of its groups were deleted.
+            lists = new GroupStateMachine();
+            snapshotEnd = gapEnd;
+            peakBytes = 0;
+        } else {
             LOG.warn(
                     "versions {} to {} of {} are missing: the consumer group changes in those"
                             + " events are skipped",
                     position,
                     gapEnd - 1,
                     name);
-            position = gapEnd;
         }
+        position = gapEnd;
     }
 
     /** Jumps to the snapshot that covers most of the log; returns false if none is ahead. */
@@ -141,8 +149,7 @@ final class RequestLogReplayer {
         return position > before;
     }
 
-    private static @Nullable GroupsSnapshot decode(Event event, LongConsumer reserve)
-            throws IOException {
+    static @Nullable GroupsSnapshot decode(Event event, LongConsumer reserve) throws IOException {
         GroupsSnapshot snapshot = GroupsSnapshot.decode(event.payload(), reserve);
         // An import may have renumbered the events with lower versions.
         return snapshot == null || snapshot.end() <= event.version()

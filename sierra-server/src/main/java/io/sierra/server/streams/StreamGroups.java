@@ -1,5 +1,6 @@
 package io.sierra.server.streams;
 
+import io.sierra.storage.read.ListedStream;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.membership.Capability;
@@ -299,6 +300,21 @@ public final class StreamGroups implements AutoCloseable {
             throws IOException {
         return PendingStreams.canHaveGroups(stream)
                 && reader.streamVersion(PendingStreams.of(stream), key, watermark) >= 0;
+    }
+
+    /**
+     * Returns true if all groups in a request log are deleted as of its listed version; false if in
+     * doubt. Loads no groups. May block on disk I/O.
+     */
+    @Internal
+    public boolean areAllDeleted(ListedStream log, EventReader reader) throws IOException {
+        return new DeletedGroupProbe(log, reader, memory.partBytes()).areAllDeleted();
+    }
+
+    /** Returns true if the stream had groups when this node last reported its statistics. */
+    boolean hasReportedGroups(StreamId stream) {
+        GroupCallBatcher known = queues.get(stream);
+        return known != null && !known.lastStatus().isEmpty();
     }
 
     /**
