@@ -20,6 +20,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what the selection index saves, what it costs, and how it recovers. */
 final class SelectionIndexTest {
@@ -189,27 +190,21 @@ final class SelectionIndexTest {
         }
     }
 
-    @Test
-    void fullHeapShare_leavesTheOldestSegmentsToTheScan() throws IOException {
-        HeapPlan.CURRENT.configure(Share.SELECTION_INDEX, 4_000);
+    @ParameterizedTest
+    @ValueSource(longs = {4_000, 0})
+    void fullHeapShare_leavesTheOldestSegmentsOnDisk_andReadsStillSkip(long shareBytes)
+            throws IOException {
+        HeapPlan.CURRENT.configure(Share.SELECTION_INDEX, shareBytes);
         try (SteppedStore fixture = new SteppedStore(1, 10)) {
             for (int i = 0; i <= 400; i++) {
                 append(fixture, i % 40 == 7 ? "invoice-1" : "order-1", "Added");
             }
-            assertThat(visited(fixture, "invoice-"))
-                    .startsWith(0L, 1L)
-                    .endsWith(327L, 367L, 399L, 400L);
+            Long[] expected = {7L, 47L, 87L, 127L, 167L, 207L, 247L, 287L, 327L, 367L, 399L, 400L};
+            assertThat(visited(fixture, "invoice-")).containsExactly(expected);
             fixture.restart();
             fixture.settle();
-            assertThat(visited(fixture, "invoice-"))
-                    .startsWith(0L, 1L)
-                    .containsSequence(327L, 367L);
+            assertThat(visited(fixture, "invoice-")).containsExactly(expected);
             assertThat(fixture.selectionFiles()).hasSize(10);
-
-            HeapPlan.CURRENT.configure(Share.SELECTION_INDEX, 0);
-            fixture.restart();
-            fixture.settle();
-            assertThat(visited(fixture, "invoice-")).hasSize(401);
         } finally {
             HeapPlan.CURRENT.configure(Share.SELECTION_INDEX, Long.MAX_VALUE);
         }

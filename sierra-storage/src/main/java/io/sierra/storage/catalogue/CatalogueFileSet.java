@@ -87,6 +87,19 @@ final class CatalogueFileSet implements AutoCloseable {
                     .sum();
         }
 
+        /** Returns the number of expired events in each segment that the files cover completely. */
+        long[] expiredEvents() {
+            long[] counts = new long[end().segment()];
+            for (CatalogueFile file : files) {
+                for (CatalogueRow row : file.summaryRows()) {
+                    if (row.kind() == CatalogueRowKind.EXPIRED && row.number() < counts.length) {
+                        counts[(int) row.number()] += row.value(0);
+                    }
+                }
+            }
+            return counts;
+        }
+
         /** Returns the exclusive end of the sequences that the files cover, by partition. */
         Map<Integer, Long> sequenceEnds() {
             Map<Integer, Long> ends = new HashMap<>();

@@ -36,7 +36,10 @@ public final class HeapPlan {
     /** A use of the heap, with the divisor of the heap size and the bytes that limit it. */
     public enum Share {
         INDEXES(Kind.RETAINED, 4),
-        /** The chunk tables, deducted from {@link #INDEXES}. Cached results are soft references. */
+        /**
+         * The newest chunk tables, deducted from {@link #INDEXES}. Cached results are soft
+         * references.
+         */
         SELECTION_INDEX(Kind.RETAINED, 64),
         STREAM_VERSIONS(Kind.RETAINED, 16),
         /** Gets what the large shares leave, and yields it to tombstones and deadlines. */

@@ -364,22 +364,23 @@ public final class BucketReader {
             int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
             throws IOException {
         try (FrameCursor cursor = cursor().asOf(watermark)) {
-            ScanRange bounded = range.upTo(watermark - 1);
             PartitionScanner scanner =
-                    new PartitionScanner(
-                            index, times, cursor, partitionId, offlineReason, bounded, count);
+                    scannerOf(cursor, partitionId, range.upTo(watermark - 1), count);
             return visit(indexed(scanner, count, visitor), count, visitor);
         }
     }
 
+    PartitionScanner scannerOf(FrameCursor cursor, int partitionId, ScanRange range, long count) {
+        return new PartitionScanner(
+                index, times, cursor, partitionId, offlineReason, lister, range, count);
+    }
+
     /** Makes a scan use the selection index, if the scan or its visitor selects events. */
-    private EventScanner indexed(PartitionScanner scanner, long count, EventVisitor visitor) {
+    EventScanner indexed(PartitionScanner scanner, long count, EventVisitor visitor) {
         List<byte[]> names = scanner.range.selection().names();
         IndexQuery query = SelectiveVisitor.queryOf(visitor).withNames(names);
-        SelectionIndex selections = lister.selections();
-        if (query.isAll()
-                || selections == null
-                || offlineReason.apply(scanner.partitionId) != null) {
+        SelectionIndex selections = query.isAll() ? null : scanner.selections();
+        if (selections == null) {
             return scanner;
         }
         IndexedScanner.Context context =

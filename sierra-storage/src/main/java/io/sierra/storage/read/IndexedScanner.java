@@ -16,9 +16,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Scans a partition, and skips the events that the {@link SelectionIndex} excludes. */
 final class IndexedScanner extends PartitionScanner {
-    /** A run of this many candidates is worth reading ahead in the file. */
-    private static final int SEQUENTIAL_RUN = 64;
-
     private static final int MAX_PREFETCHED = 64;
 
     /** A scan that searches more chunks of the index moves off the shared threads. */
@@ -26,6 +23,9 @@ final class IndexedScanner extends PartitionScanner {
 
     /** The most state records that the search for an earlier transaction passes. */
     private static final int MAX_STATE_RECORDS = 64;
+
+    /** The most steps of that search. The scan skips nothing if the search fails. */
+    private static final int MAX_STEPS_BACK = 256;
 
     /** The parts of a bucket that its indexed scans share. */
     record Context(
@@ -85,6 +85,11 @@ final class IndexedScanner extends PartitionScanner {
 
     @Override
     long skipUnselected(long wanted) throws IOException {
+        long next = skipToCandidate(wanted);
+        return next == wanted ? super.skipUnselected(wanted) : next;
+    }
+
+    private long skipToCandidate(long wanted) throws IOException {
         if (!isBeyond(wanted, lastOfRun)) {
             return wanted;
         }
@@ -144,14 +149,12 @@ final class IndexedScanner extends PartitionScanner {
                     }
                 };
         int stateRecords = 0;
-        for (long steps = 0; back.isInRange(); steps++) {
+        for (int steps = 0; back.isInRange() && steps < MAX_STEPS_BACK; steps++) {
             if (back.moveToCurrent()) {
                 if (steps == 0 || !isState() || ++stateRecords > MAX_STATE_RECORDS) {
                     return Math.max(first, cursor.frame().firstSequence());
                 }
                 back.advance();
-            } else if (steps > ScanRange.MAX_LOOKED_AT) {
-                SharedThreads.requireDedicatedThread();
             }
         }
         return first;
@@ -195,12 +198,14 @@ final class IndexedScanner extends PartitionScanner {
         if (found[0] != FrameLocation.NONE
                 && context.archived.areIn(segment)
                 && !query.equals(IndexQuery.SERVER_TIMES)) {
-            context.selections.maintainer().onColdRead(segment);
+            context.selections.maintainer().onNeeded(segment);
         }
     }
 
     @Override
     boolean isSequential(long[] batch, int count) {
-        return candidates.isSparse() ? count >= SEQUENTIAL_RUN : prefetchCount > 1;
+        return candidates.isSparse() || hasSparseSurvivors()
+                ? count >= SEQUENTIAL_RUN
+                : prefetchCount > 1;
     }
 }

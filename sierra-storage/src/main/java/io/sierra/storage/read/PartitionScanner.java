@@ -2,16 +2,26 @@ package io.sierra.storage.read;
 
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
+import io.sierra.storage.index.FrameLocation;
+import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.selection.internal.SelectionIndex;
 import java.io.IOException;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Scans the events of a partition. */
+/** Scans the events of a partition, and jumps over the events that compaction has removed. */
 class PartitionScanner extends EventScanner {
+    /** A run of this many events is worth reading ahead in the file. */
+    static final int SEQUENTIAL_RUN = 64;
+
     private final BucketIndex index;
     final int partitionId;
     private final IntFunction<@Nullable String> offlineReason;
+    private final StreamLister lister;
+
+    /** Null until the scan meets a gone frame, so that other scans never search the index. */
+    private @Nullable SurvivorCursor survivors;
 
     PartitionScanner(
             BucketIndex index,
@@ -19,12 +29,14 @@ class PartitionScanner extends EventScanner {
             FrameCursor cursor,
             int partitionId,
             IntFunction<@Nullable String> offlineReason,
+            StreamLister lister,
             ScanRange range,
             long count) {
         super(cursor, times, range, count, /* endsEarly= */ false);
         this.index = index;
         this.partitionId = partitionId;
         this.offlineReason = offlineReason;
+        this.lister = lister;
     }
 
     /** Creates a scanner for another range, which shares the cursor of {@code other}. */
@@ -35,6 +47,7 @@ class PartitionScanner extends EventScanner {
                 other.cursor,
                 other.partitionId,
                 other.offlineReason,
+                other.lister,
                 range,
                 count);
     }
@@ -47,12 +60,48 @@ class PartitionScanner extends EventScanner {
     /** A replay also reads the bucket's other partitions, whose frames fill the gaps. */
     @Override
     boolean isSequential(long[] batch, int count) {
-        return count > 1;
+        return hasSparseSurvivors() ? count >= SEQUENTIAL_RUN : count > 1;
+    }
+
+    final boolean hasSparseSurvivors() {
+        return survivors != null && survivors.isSparse();
+    }
+
+    @Override
+    long skipUnselected(long wanted) throws IOException {
+        return survivors == null ? wanted : survivors.next(wanted);
+    }
+
+    @Override
+    long distanceToLast() {
+        return survivors != null && survivors.isSparse()
+                ? Math.min(super.distanceToLast(), survivors.runAfter(number()))
+                : super.distanceToLast();
+    }
+
+    /** Returns the selection index, or null if there is none or the partition is offline. */
+    final @Nullable SelectionIndex selections() {
+        return offlineReason.apply(partitionId) == null ? lister.selections() : null;
+    }
+
+    /** Notes that a location holds no event any more, and starts to follow the survivors. */
+    private void onGone(long location) {
+        if (survivors != null) {
+            survivors.onMissed(FrameLocation.segmentNumber(location));
+            return;
+        }
+        SelectionIndex selections = selections();
+        if (selections != null) {
+            survivors = new SurvivorCursor(selections, partitionId, isBackwards());
+        }
     }
 
     @Override
     long moveTo(long location, long wanted) throws IOException {
         FrameReader frame = cursor.moveToHeader(location);
+        if (frame == null || frame.kind() == FrameKind.GONE) {
+            onGone(location);
+        }
         if (frame == null) {
             return after(wanted);
         }
@@ -84,6 +133,9 @@ class PartitionScanner extends EventScanner {
         if (before >= 0) {
             cursor.close(); // the mapped file may be older than the index
             FrameReader frame = cursor.moveToHeader(found.location());
+            if (frame == null || frame.kind() == FrameKind.GONE) {
+                onGone(found.location());
+            }
             // A missing frame was merged into an earlier expired range. In an offline partition,
             // the gap up to the next indexed sequence may also hide events that have not expired.
             if (frame == null && offlineReason.apply(partitionId) == null) {

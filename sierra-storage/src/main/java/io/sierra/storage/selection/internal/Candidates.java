@@ -21,18 +21,32 @@ public final class Candidates {
 
     /** Selects all events of a range. */
     public Candidates(long first, long end) {
-        this.first = first;
-        this.end = end;
-        this.offsets = null;
-        this.isSparse = false;
+        this(first, end, /* offsets= */ null);
     }
 
-    Candidates(Chunk chunk, BitSet offsets) {
-        int count = offsets.cardinality();
-        this.first = chunk.first();
-        this.end = chunk.end();
-        this.offsets = count * SCAN_RATIO > chunk.count() ? null : offsets;
-        this.isSparse = count * READ_AHEAD_RATIO <= chunk.count();
+    private Candidates(long first, long end, @Nullable BitSet offsets) {
+        this.first = first;
+        this.end = end;
+        this.offsets = offsets;
+        this.isSparse =
+                offsets != null && offsets.cardinality() <= (end - first) / READ_AHEAD_RATIO;
+    }
+
+    /** Selects no event of a range, which may span many chunks. */
+    static Candidates none(long first, long end) {
+        return new Candidates(first, end, new BitSet());
+    }
+
+    /** Selects exactly the given events of a chunk. */
+    static Candidates exactly(Chunk chunk, BitSet offsets) {
+        return new Candidates(chunk.first(), chunk.end(), offsets);
+    }
+
+    /** Selects the given events of a chunk, or all events if visiting all is faster. */
+    static Candidates atLeast(Chunk chunk, BitSet offsets) {
+        return offsets.cardinality() * SCAN_RATIO > chunk.count()
+                ? new Candidates(chunk.first(), chunk.end())
+                : exactly(chunk, offsets);
     }
 
     /** Returns true if a sequence is in the range, whether or not the sequence is a candidate. */
@@ -53,7 +67,7 @@ public final class Candidates {
         if (offsets == null || !spans(sequence)) {
             return sequence;
         }
-        int offset = (int) (sequence - first);
+        int offset = (int) Math.min(sequence - first, Chunk.MAX_COUNT);
         if (isBackwards) {
             return first + offsets.previousSetBit(offset);
         }

@@ -48,6 +48,11 @@ record Chunk(
         return first + count;
     }
 
+    /** Returns false if the chunk has only expired events and state records. */
+    boolean hasTimes() {
+        return lastNanos != Long.MIN_VALUE;
+    }
+
     /** Returns the distance of a sequence from the first, limited to this chunk. */
     int offsetOf(long sequence) {
         return Math.clamp(sequence - first, 0, count);

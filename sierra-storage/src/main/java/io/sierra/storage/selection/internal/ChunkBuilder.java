@@ -47,6 +47,11 @@ final class ChunkBuilder {
         }
     }
 
+    /** Lists one event as expired. */
+    void addExpired(long sequence) {
+        offsetsOf(Terms.EXPIRED).set((int) (sequence - first));
+    }
+
     private BitSet offsetsOf(int term) {
         BitSet known = postings.get(term);
         if (known != null) {
@@ -83,7 +88,7 @@ final class ChunkBuilder {
                         from = offsets.nextSetBit(end);
                     }
                 });
-        if (chunk.lastNanos() != Long.MIN_VALUE) {
+        if (chunk.hasTimes()) {
             addTimes(start, chunk.firstNanos(), chunk.lastNanos());
             lastOffset += chunk.lastOffset();
         }

@@ -19,6 +19,9 @@ public record IndexQuery(Set<Integer> names, Set<Integer> categories, Set<Intege
     public static final IndexQuery SERVER_TIMES =
             new IndexQuery(Set.of(Terms.SERVER_TIMES), Set.of(), Set.of());
 
+    /** The events that compaction has not removed. */
+    static final IndexQuery SURVIVORS = new IndexQuery(Set.of(Terms.SURVIVORS), Set.of(), Set.of());
+
     /** Cached results retain their queries, and a filter with more names excludes few events. */
     private static final int MAX_NAMES = 128;
 

@@ -33,16 +33,28 @@ public final class SelectionBuilder {
      */
     public void add(FrameReader frame) {
         long count = frame.endSequence() - frame.firstSequence();
-        if (frame.kind() == FrameKind.LOST || count <= 0 || count > Chunk.MAX_COUNT) {
-            return;
+        if (frame.kind() == FrameKind.GONE) {
+            addGone(frame);
+        } else if (frame.kind().hasEvents() && 0 < count && count <= Chunk.MAX_COUNT) {
+            ChunkBuilder chunk = chunkFor(frame.partitionId(), frame.firstSequence(), count);
+            addEvents(frame, chunk, chunk.extend((int) count));
+            onAdded(count);
         }
-        ChunkBuilder chunk = chunkFor(frame.partitionId(), frame.firstSequence(), count);
-        int start = chunk.extend((int) count);
-        if (frame.kind().hasEvents()) {
-            addEvents(frame, chunk, start);
-        } else {
+    }
+
+    private void addGone(FrameReader frame) {
+        long end = frame.endSequence();
+        for (long first = frame.firstSequence(); first < end; first += Chunk.MAX_COUNT) {
+            int count = (int) Math.min(end - first, Chunk.MAX_COUNT);
+            ChunkBuilder chunk = chunkFor(frame.partitionId(), first, count);
+            int start = chunk.extend(count);
             chunk.add(Terms.GAPS, start);
+            chunk.add(Terms.EXPIRED, start);
+            onAdded(count);
         }
+    }
+
+    private void onAdded(long count) {
         openEvents += count;
         if (openEvents >= MAX_OPEN_EVENTS) {
             encodeOpenChunks();
@@ -57,6 +69,7 @@ public final class SelectionBuilder {
         while (event.nextEvent()) {
             if (event.isExpired()) {
                 chunk.add(Terms.GAPS, start);
+                chunk.addExpired(event.partitionSequence());
                 continue;
             }
             event.copyName(text, 0);

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.IntPredicate;
 import java.util.function.ObjIntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable file of the selection index. The file is open only during a read, so a file may be
@@ -118,6 +119,25 @@ public final class SelectionFile {
 
     List<StoredChunk> chunks() {
         return chunks;
+    }
+
+    @Nullable StoredChunk chunkAt(int partitionId, long sequence) {
+        for (StoredChunk stored : chunks) {
+            Chunk chunk = stored.chunk;
+            if (chunk.partitionId() == partitionId
+                    && chunk.first() <= sequence
+                    && sequence < chunk.end()) {
+                return stored;
+            }
+        }
+        return null;
+    }
+
+    /** Verifies the checksums of all postings. */
+    public void verify() throws IOException {
+        for (StoredChunk stored : chunks) {
+            stored.decode(_ -> true, (_, _) -> {});
+        }
     }
 
     List<EncodedChunk> readAll() throws IOException {

@@ -1,35 +1,40 @@
 package io.sierra.storage.selection.internal;
 
+import io.sierra.storage.internal.SequenceSet.Range;
 import io.sierra.storage.selection.internal.SelectionFile.StoredChunk;
 import java.io.IOException;
 import java.lang.ref.SoftReference;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Lists the events of a bucket by name and by stream category. The index may cover any part of the
  * log: an event outside the index, or in an unreadable file, is a candidate for every query.
  *
- * <p>Any thread may search. One background thread adds and removes the files.
+ * <p>Any thread may search. One background thread adds, retires and removes the files.
  */
 public final class SelectionIndex {
     private static final int CACHED_RESULTS = 8;
 
+    /** A read outside the index asks again after this many sequences, because the index grows. */
+    private static final int UNINDEXED_SEQUENCES = 1 << 14;
+
     private final Map<Integer, Partition> partitions = new ConcurrentHashMap<>();
     private final Maintainer maintainer;
 
-    /** Receives what reads find out about the index. Called on any thread. */
+    /** Supplies retired files, and receives what reads find out. Called on any thread. */
     public interface Maintainer {
-        void onUnreadable(SelectionFile file, IOException cause);
+        /** Returns the retired file that covers a sequence, or null if there is none to read. */
+        @Nullable SelectionFile retiredFileOf(int partitionId, long sequence) throws IOException;
 
-        /** A filtered read has reached a segment in cold storage. */
-        void onColdRead(int segment);
+        void onUnreadable(SelectionFile file);
+
+        /** A read would gain from a current file of a segment, which may be in cold storage. */
+        void onNeeded(int segment);
     }
 
     /**
@@ -40,13 +45,16 @@ public final class SelectionIndex {
     }
 
     private static final class Partition {
-        /** By first sequence. */
-        final NavigableMap<Long, StoredChunk> chunks = new ConcurrentSkipListMap<>();
+        final ChunkDirectory chunks;
 
         /** A reader asks again for each page. Races are benign, because results are immutable. */
         final @Nullable SoftReference<?>[] results = new SoftReference<?>[CACHED_RESULTS];
 
         int nextResult;
+
+        Partition(ChunkDirectory chunks) {
+            this.chunks = chunks;
+        }
     }
 
     private record Result(Search search, Candidates candidates) {}
@@ -60,19 +68,42 @@ public final class SelectionIndex {
     }
 
     public void add(SelectionFile file) {
-        file.chunks().forEach(stored -> chunksOf(stored).put(stored.chunk().first(), stored));
+        file.chunks().forEach(stored -> chunksOf(stored).add(stored));
     }
 
     public void remove(SelectionFile file) {
-        file.chunks().forEach(stored -> chunksOf(stored).remove(stored.chunk().first(), stored));
+        file.chunks().forEach(stored -> chunksOf(stored).remove(stored));
     }
 
-    private Map<Long, StoredChunk> chunksOf(StoredChunk stored) {
+    /**
+     * Records a file in the outlines, before the file is retired or after it has been replaced.
+     * Returns the number of events that the file lists as expired.
+     */
+    public long summarize(SelectionFile file) throws IOException {
+        long expired = 0;
+        Map<Integer, StoredChunk> firstChunks = new HashMap<>();
+        for (StoredChunk stored : file.chunks().reversed()) {
+            expired += chunksOf(stored).summarize(stored);
+            firstChunks.put(stored.chunk().partitionId(), stored);
+        }
+        firstChunks.values().forEach(first -> chunksOf(first).summarizeBefore(first.chunk()));
+        return expired;
+    }
+
+    private ChunkDirectory chunksOf(StoredChunk stored) {
         return partition(stored.chunk().partitionId()).chunks;
     }
 
     private Partition partition(int id) {
-        return partitions.computeIfAbsent(id, _ -> new Partition());
+        return partitions.computeIfAbsent(
+                id, _ -> new Partition(new ChunkDirectory(id, maintainer)));
+    }
+
+    /**
+     * Returns the events that compaction may not have removed, in a range that spans a sequence.
+     */
+    public Candidates survivorsAt(int partitionId, long sequence) throws IOException {
+        return candidatesAt(partitionId, sequence, IndexQuery.SURVIVORS, _ -> TombstoneRanges.NONE);
     }
 
     /** Returns the candidates in a range that spans a sequence. */
@@ -80,27 +111,27 @@ public final class SelectionIndex {
             int partitionId, long sequence, IndexQuery query, Tombstones tombstones)
             throws IOException {
         Partition partition = partition(partitionId);
-        Map.Entry<Long, StoredChunk> before = partition.chunks.floorEntry(sequence);
-        long indexedEnd = before == null ? 0 : before.getValue().chunk().end();
-        if (before == null || indexedEnd <= sequence) {
-            return new Candidates(
-                    indexedEnd,
-                    Objects.requireNonNullElse(
-                            partition.chunks.higherKey(sequence), Long.MAX_VALUE));
+        Range gap =
+                query.needsTombstones() ? null : partition.chunks.outline().gapAt(sequence, query);
+        if (gap != null) {
+            return Candidates.none(gap.first(), gap.end());
         }
-        StoredChunk stored = before.getValue();
+        StoredChunk stored = partition.chunks.chunkAt(sequence);
+        if (stored == null) {
+            Range near = new Range(sequence - UNINDEXED_SEQUENCES, sequence + UNINDEXED_SEQUENCES);
+            Range unindexed = partition.chunks.uncoveredAt(sequence, near);
+            return new Candidates(unindexed.first(), unindexed.end());
+        }
         Chunk chunk = stored.chunk();
         TombstoneRanges ranges =
                 query.needsTombstones() ? tombstones.from(chunk.first()) : TombstoneRanges.NONE;
         if (ranges != null) {
-            StoredChunk next = partition.chunks.get(chunk.end());
-            boolean endsWithPeak =
-                    chunk.lastNanos() > (next == null ? Long.MIN_VALUE : next.chunk().firstNanos());
+            boolean endsWithPeak = query.isOrdered() && partition.chunks.endsWithPeak(chunk);
             try {
                 return cached(partition, new Search(stored, query, ranges, endsWithPeak));
             } catch (IOException e) {
                 if (SelectionFile.needsRebuild(e)) {
-                    maintainer.onUnreadable(stored.file(), e);
+                    maintainer.onUnreadable(stored.file());
                 }
             }
         }
@@ -128,6 +159,17 @@ public final class SelectionIndex {
             TombstoneRanges tombstones,
             boolean endsWithPeak) {
         Candidates run() throws IOException {
+            return query.equals(IndexQuery.SURVIVORS) ? survivors() : selected();
+        }
+
+        private Candidates survivors() throws IOException {
+            BitSet offsets = new BitSet();
+            offsets.set(0, stored.chunk().count());
+            stored.decode(term -> term == Terms.EXPIRED, (expired, _) -> offsets.andNot(expired));
+            return Candidates.exactly(stored.chunk(), offsets);
+        }
+
+        private Candidates selected() throws IOException {
             Chunk chunk = stored.chunk();
             BitSet named = allIfEmpty(query.names());
             BitSet categorized = allIfEmpty(query.categories());
@@ -155,10 +197,10 @@ public final class SelectionIndex {
             if (query.additional().contains(Terms.GAPS)) {
                 found.or(possiblyExpired());
             }
-            if (query.isOrdered() && endsWithPeak) {
+            if (endsWithPeak) {
                 found.set(chunk.lastOffset(), chunk.count());
             }
-            return new Candidates(chunk, found);
+            return Candidates.atLeast(chunk, found);
         }
 
         private BitSet possiblyExpired() throws IOException {

@@ -23,8 +23,17 @@ final class Terms {
     /** The transactions with a later time than the next transaction. */
     static final int PEAKS = 8;
 
-    /** The sequences whose events compaction had already removed. */
+    /** The transactions from which compaction had already removed an event. */
     static final int GAPS = 12;
+
+    /** The events that compaction had already removed, without the rest of their transactions. */
+    static final int EXPIRED = 16;
+
+    /** The events that are not {@link #EXPIRED}. Never stored. */
+    static final int SURVIVORS = 20;
+
+    /** The chunks that have a transaction with a time. Never stored. */
+    static final int TIMED = 24;
 
     /** The category of a stream id without a separator. Never stored. */
     static final int NONE = 0;

@@ -8,7 +8,8 @@ import java.util.Set;
 
 /**
  * The sequences that the tombstones of a partition may have changed. Queries add these sequences
- * where necessary, so an index file stays valid after trims, erasures and compaction.
+ * where necessary, so an index file stays valid after trims, erasures and compaction, until it is
+ * rebuilt.
  *
  * @param trimmed the sequences in which application events may have expired
  * @param lastExpired the last sequence that any trim covers, including the server's bookkeeping
@@ -16,9 +17,10 @@ import java.util.Set;
  */
 public record TombstoneRanges(
         SequenceRanges trimmed, SequenceRanges erased, long lastExpired, Set<Integer> categories) {
+    private static final SequenceRanges NOWHERE = SequenceRanges.none(/* maxRanges= */ 64);
+
     public static final TombstoneRanges NONE =
-            new TombstoneRanges(
-                    SequenceRanges.NONE, SequenceRanges.NONE, -1, Set.of(Terms.OTHER_CATEGORIES));
+            new TombstoneRanges(NOWHERE, NOWHERE, -1, Set.of(Terms.OTHER_CATEGORIES));
 
     private static final int MAX_CATEGORIES = 32;
 
