@@ -22,9 +22,11 @@ final class FrameLocationCollector {
         count = 0;
         for (IndexTable table : snapshot.tables()) {
             if (!table.segments().contains(segment)) continue;
-            SeriesCursor cursor = table.series(IndexKind.PARTITION).copyingCursor();
+            SeriesCursor cursor =
+                    table.series(IndexKind.PARTITION)
+                            .copyingCursor(new SegmentRange(segment, segment));
             while (cursor.next()) {
-                if (cursor.segmentNumber() == segment) add(cursor);
+                add(cursor);
             }
         }
         return count;

@@ -2,6 +2,7 @@ package io.sierra.storage.index;
 
 import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -177,15 +178,16 @@ final class IndexMerger implements AutoCloseable {
     private boolean isHalfStale(IndexTable run) throws IOException {
         Set<Integer> stale = replacer.staleIn(run.segments());
         if (stale.isEmpty()) return false;
-        long staleMinusFresh = 0;
-        for (SeriesCursor sequences = run.series(IndexKind.PARTITION).cursor();
-                sequences.next(); ) {
-            staleMinusFresh +=
-                    stale.contains(sequences.segmentNumber())
-                            ? sequences.count()
-                            : -sequences.count();
+        SeriesIndexFile partitions = run.series(IndexKind.PARTITION);
+        SeriesCursor entries =
+                partitions.copyingCursor(
+                        new SegmentRange(Collections.min(stale), Collections.max(stale)));
+        long staleSequences = 0;
+        while (entries.next()) {
+            staleSequences += stale.contains(entries.segmentNumber()) ? entries.count() : 0;
         }
-        return staleMinusFresh >= 0;
+        IndexFileHeader header = partitions.file().header();
+        return 2 * staleSequences >= header.entryCount() + header.postingCount();
     }
 
     private boolean rewriteRun(SegmentRange run) throws IOException {

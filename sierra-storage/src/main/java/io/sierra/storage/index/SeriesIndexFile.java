@@ -164,7 +164,21 @@ final class SeriesIndexFile {
     }
 
     private FileCursor sequentialCursor() {
-        return new SeriesIndexFile(file.sequential()).new FileCursor();
+        SeriesIndexFile view = new SeriesIndexFile(file.sequential());
+        return view.new FileCursor(view.search.pass()::next);
+    }
+
+    /**
+     * Like {@link #copyingCursor}, for the entries of some segments. Skips the other entries of
+     * each series by bisection, which suits the few long series of a partition index.
+     */
+    SeriesCursor copyingCursor(SegmentRange segments) {
+        IndexFileId id = file.header().id();
+        if (segments.contains(new SegmentRange(id.firstSegment(), id.lastSegment()))) {
+            return copyingCursor();
+        }
+        SeriesIndexFile view = new SeriesIndexFile(file.unverified());
+        return view.new FileCursor(view.new SegmentPass(segments));
     }
 
     /** Returns a cursor that re-verifies each block; see {@link IndexFile#unverified}. */
@@ -172,8 +186,57 @@ final class SeriesIndexFile {
         return new SeriesIndexFile(file.unverified()).cursor();
     }
 
+    private interface Positions {
+        /** Returns the file position of the next entry, or -1 at the end. */
+        long next() throws CorruptIndexException;
+    }
+
+    /** Visits the entries of some segments. The segments of one series ascend with its numbers. */
+    private final class SegmentPass implements Positions {
+        private final SegmentRange segments;
+        private long entry;
+
+        SegmentPass(SegmentRange segments) {
+            this.segments = segments;
+        }
+
+        @Override
+        public long next() throws CorruptIndexException {
+            while (entry < file.header().entryCount()) {
+                long at = search.position(entry);
+                int segment = segmentNumber(at);
+                if (segments.contains(segment)) {
+                    entry++;
+                    return at;
+                }
+                long keyHigh = file.longAt(at + SeriesEntry.KEY_HIGH_OFFSET);
+                long keyLow = file.longAt(at + SeriesEntry.KEY_LOW_OFFSET);
+                long seriesEnd = Math.max(entry, search.floor(keyHigh, keyLow, Long.MAX_VALUE)) + 1;
+                entry = segment > segments.last() ? seriesEnd : firstWanted(entry, seriesEnd);
+            }
+            return NONE;
+        }
+
+        /**
+         * Returns the first entry after {@code early} that is in no earlier segment, or the end.
+         */
+        private long firstWanted(long early, long end) throws CorruptIndexException {
+            long low = early + 1;
+            long high = end;
+            while (low < high) {
+                long middle = (low + high) >>> 1;
+                if (segmentNumber(search.position(middle)) < segments.first()) {
+                    low = middle + 1;
+                } else {
+                    high = middle;
+                }
+            }
+            return low;
+        }
+    }
+
     private final class FileCursor implements SeriesCursor {
-        private final IndexEntrySearch.Pass entries = search.pass();
+        private final Positions entries;
         private long at;
         private long keyHigh;
         private long keyLow;
@@ -181,6 +244,10 @@ final class SeriesIndexFile {
         private boolean hasDefaultPartitionKey;
         private int count;
         private int segmentNumber;
+
+        FileCursor(Positions entries) {
+            this.entries = entries;
+        }
 
         @Override
         public boolean next() throws CorruptIndexException {

@@ -204,7 +204,7 @@ final class IndexedScanner extends PartitionScanner {
 
     @Override
     boolean isSequential(long[] batch, int count) {
-        return candidates.isSparse() || hasSparseSurvivors()
+        return (candidates.isSparse() || hasSparseSurvivors())
                 ? count >= SEQUENTIAL_RUN
                 : prefetchCount > 1;
     }
