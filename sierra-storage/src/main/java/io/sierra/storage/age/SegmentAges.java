@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -50,7 +49,33 @@ public final class SegmentAges {
     /** Caches the creation times from segment headers, which may be in cold storage. */
     private final Map<SegmentId, Long> headerMillis = new ConcurrentHashMap<>();
 
-    private record SegmentStart(SegmentId segment, long millis) {}
+    /** By bucket id, so that a lookup examines only the segments created since the last one. */
+    private final Map<Integer, History> histories = new ConcurrentHashMap<>();
+
+    /** A segment with a trusted creation time, and the previous such segment. */
+    private static final class SegmentStart {
+        final SegmentId segment;
+        final long millis;
+        final @Nullable SegmentStart previous;
+
+        SegmentStart(SegmentId segment, long millis, @Nullable SegmentStart previous) {
+            this.segment = segment;
+            this.millis = millis;
+            this.previous = previous;
+        }
+    }
+
+    /** The starts among a bucket's first {@code segments}, given the untrusted ranges. */
+    private record History(
+            List<ClockStateFile.UntrustedRange> untrusted,
+            int segments,
+            @Nullable SegmentStart newest) {
+        boolean isValid(ClockStateFile notes, int segmentCount) {
+            return untrusted.equals(notes.untrusted())
+                    && segments <= segmentCount
+                    && (newest == null || newest.millis <= notes.checkedMillis());
+        }
+    }
 
     /** Creates an instance without any I/O, given the store's own device and clock. */
     public SegmentAges(EventStore store, Device device, InstantSource clock) {
@@ -118,8 +143,9 @@ public final class SegmentAges {
         }
         long now = notes.checkedMillis();
         long later = now;
-        for (SegmentStart start :
-                startsOf(store.partitioning().bucketOf(partitionId), notes).reversed()) {
+        for (SegmentStart start = newestStart(store.partitioning().bucketOf(partitionId), notes);
+                start != null;
+                start = start.previous) {
             if (later - start.millis > MAX_GAP_MILLIS) {
                 break;
             }
@@ -133,21 +159,32 @@ public final class SegmentAges {
         return 0;
     }
 
-    /** Returns the segments whose creation times ascend and are not in the future, oldest first. */
-    private List<SegmentStart> startsOf(int bucketId, ClockStateFile notes) throws IOException {
+    /** Returns the newest of the segments whose creation times ascend and are not in the future. */
+    private @Nullable SegmentStart newestStart(int bucketId, ClockStateFile notes)
+            throws IOException {
         BucketStore bucket = store.bucket(bucketId);
-        List<SegmentStart> starts = new ArrayList<>();
         int segments = bucket.status().segments();
-        for (int number = 0; number < segments; number++) {
+        History known = histories.get(bucketId);
+        if (known == null || !known.isValid(notes, segments)) {
+            known = new History(notes.untrusted(), /* segments= */ 0, /* newest= */ null);
+        }
+        SegmentStart newest = known.newest;
+        for (int number = known.segments; number < segments; number++) {
             SegmentId segment = bucket.archive().segment(number);
             Long header = headerMillis(segment);
             long millis = header == null ? Long.MAX_VALUE : notes.beginOf(bucketId, number, header);
-            if (millis <= notes.checkedMillis()
-                    && (starts.isEmpty() || millis >= starts.getLast().millis)) {
-                starts.add(new SegmentStart(segment, millis));
+            if (millis > notes.checkedMillis()) {
+                continue; // may count later, so the history ends here
+            }
+            if (newest == null || millis >= newest.millis) {
+                newest = new SegmentStart(segment, millis, newest);
+            }
+            if (known.segments == number) {
+                known = new History(notes.untrusted(), number + 1, newest);
             }
         }
-        return starts;
+        histories.put(bucketId, known);
+        return newest;
     }
 
     /** Returns the creation time in a segment's header, or null if the header is corrupt. */
