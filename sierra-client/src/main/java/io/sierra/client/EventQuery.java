@@ -10,6 +10,7 @@ import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.internal.BoundedScan;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -228,6 +229,8 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         words.addAll(List.of("COUNT", Math.min(count, PAGE_EVENTS)));
         if (since != null) {
             words.addAll(List.of("FROMTIME", millis(since)));
+        } else if (!range.isStream()) {
+            words.addAll(BoundedScan.OPTION);
         }
         if (until != null) {
             words.addAll(List.of("TOTIME", millis(until)));

@@ -30,6 +30,7 @@ import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
 import io.sierra.storage.read.internal.PartitionScan;
 import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.read.internal.SkipBudget;
 import io.sierra.storage.segment.LostRange;
 import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
@@ -340,39 +341,54 @@ final class ClusterReader implements EventReader {
     @Override
     public ExpiredRange expiredRange(int partitionId, long firstSequence, long endSequence)
             throws IOException {
+        return readExpired(partitionId, firstSequence, endSequence, /* needsVersions= */ true);
+    }
+
+    @Internal
+    @Override
+    public ExpiredRange findLoss(int partitionId, long firstSequence, long endSequence)
+            throws IOException {
+        return readExpired(partitionId, firstSequence, endSequence, /* needsVersions= */ false);
+    }
+
+    private ExpiredRange readExpired(int partitionId, long first, long end, boolean needsVersions)
+            throws IOException {
         // Use the latest watermark, because a lagging replica may lack the tombstones.
-        long watermark = Math.max(endSequence, watermark(partitionId));
+        long watermark = Math.max(end, watermark(partitionId));
+        ReadRequest.ExpiredEvents request =
+                new ReadRequest.ExpiredEvents(
+                        new ReadRequest.PartitionBound(partitionId, watermark),
+                        first,
+                        end,
+                        needsVersions);
         return read(
                 partitionId,
                 watermark,
-                () -> store.expiredRange(partitionId, firstSequence, endSequence),
-                wait ->
-                        ExpiredRangeCodec.read(
-                                askExpired(
-                                        partitionId, watermark, firstSequence, endSequence, wait)));
+                () -> request.readFrom(store),
+                wait -> ExpiredRangeCodec.read(askExpired(request, wait)));
     }
 
     @Internal
     @Override
     public @Nullable LostRange lostRange(int partitionId, long sequence) throws IOException {
         long end = sequence + 1;
+        ReadRequest.ExpiredEvents request =
+                new ReadRequest.ExpiredEvents(
+                        new ReadRequest.PartitionBound(partitionId, end),
+                        sequence,
+                        end,
+                        /* needsVersions= */ true);
         return read(
                         partitionId,
                         end,
                         () -> Optional.ofNullable(store.lostRange(partitionId, sequence)),
                         wait ->
                                 Optional.ofNullable(
-                                        ExpiredRangeCodec.readLoss(
-                                                askExpired(partitionId, end, sequence, end, wait))))
+                                        ExpiredRangeCodec.readLoss(askExpired(request, wait))))
                 .orElse(null);
     }
 
-    private MessageReader askExpired(
-            int partitionId, long watermark, long first, long end, Duration wait)
-            throws IOException {
-        ReadRequest request =
-                new ReadRequest.ExpiredEvents(
-                        new ReadRequest.PartitionBound(partitionId, watermark), first, end);
+    private MessageReader askExpired(ReadRequest request, Duration wait) throws IOException {
         return new MessageReader(others().ask(request, wait).events());
     }
 
@@ -383,8 +399,9 @@ final class ClusterReader implements EventReader {
 
     /**
      * Scans a range remotely; returns the position at which to continue, or {@link
-     * ScanRange#NO_MORE}. A filtered scan sends only one request, which uses up the read budget of
-     * a page.
+     * ScanRange#NO_MORE}. The other node pauses among expired events, and this scan then pauses too
+     * if its visitor permits that. A filtered scan ends with the first response that omits an
+     * event, because that response may have used up the read budget of a page.
      */
     private long scan(
             ScanRange range,
@@ -394,9 +411,12 @@ final class ClusterReader implements EventReader {
             PositionExtractor position,
             Duration wait)
             throws IOException {
+        SkipBudget budget = SelectiveVisitor.skipBudgetOf(visitor);
+        int step = range.isBackwards() ? -1 : 1;
         ScanRange wanted = range;
         long left = count;
         while (true) {
+            long afterLastEvent = range.isBackwards() ? wanted.last() : wanted.first();
             try (ReadResponse.Found answer = pageOf(rest.of(wanted, left), wait)) {
                 EventPage page = new EventPage(answer.events(), answer.reservation());
                 while (page.next()) {
@@ -404,20 +424,34 @@ final class ClusterReader implements EventReader {
                         return position.of(page);
                     }
                     if (!page.isSkipped()) {
+                        afterLastEvent = position.of(page) + step;
                         left = visitor.onEvent(page) ? left - 1 : 0;
                     } else if (!((SelectiveVisitor) visitor)
                             .onSkipped(page.partitionSequence(), page.skippedEnd())) {
                         left = 0;
                     }
                 }
-                if (answer.value() == ScanRange.NO_MORE
-                        || left == 0
-                        || !range.selection().isEverything()) {
-                    return answer.value();
+                long next = answer.value();
+                if (budget != null && SkipBudget.hasPaused(afterLastEvent, next)) {
+                    budget.spendAll();
+                    return next;
                 }
-                wanted = wanted.from(answer.value());
+                if (next == ScanRange.NO_MORE
+                        || left == 0
+                        || hasUsedUpPage(range, next, count - left)) {
+                    return next;
+                }
+                wanted = wanted.from(next);
             }
         }
+    }
+
+    private static boolean hasUsedUpPage(ScanRange range, long next, long visited) {
+        long examined = range.isBackwards() ? range.last() - next : next - range.first();
+        return !range.selection().isEverything()
+                && (range.selection().hasText()
+                        || examined > visited
+                        || examined >= ScanRange.MAX_LOOKED_AT);
     }
 
     private ReadResponse.Found pageOf(ReadRequest request, Duration wait) throws IOException {

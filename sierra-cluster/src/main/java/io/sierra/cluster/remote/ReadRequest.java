@@ -8,10 +8,13 @@ import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ExpiredRange;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamRange;
 import io.sierra.storage.read.internal.PartitionScan;
 import io.sierra.storage.selection.internal.IndexQuery;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -89,6 +92,8 @@ sealed interface ReadRequest {
             case PartitionEvents scan ->
                     new PartitionEvents(scan.part, scan.range, scan.count, query);
             case ScanBatch batch -> new ScanBatch(batch.scans, batch.events, batch.maxBytes, query);
+            case ExpiredEvents expired ->
+                    new ExpiredEvents(expired.part, expired.first, expired.end, query.isAll());
             default -> this;
         };
     }
@@ -200,7 +205,20 @@ sealed interface ReadRequest {
     }
 
     /** Requests what has expired in a range of sequences; see {@link ExpiredRangeCodec}. */
-    record ExpiredEvents(PartitionBound part, long first, long end) implements SinglePartition {}
+    record ExpiredEvents(PartitionBound part, long first, long end, boolean needsVersions)
+            implements SinglePartition {
+        /** Any query waives the last versions. Releases before 0.10.0 still return them. */
+        @Override
+        public IndexQuery query() {
+            return needsVersions ? IndexQuery.ALL : IndexQuery.SERVER_TIMES;
+        }
+
+        ExpiredRange readFrom(EventReader store) throws IOException {
+            return needsVersions
+                    ? store.expiredRange(part.partitionId(), first, end)
+                    : store.findLoss(part.partitionId(), first, end);
+        }
+    }
 
     /** Requests an event by id; a match outside {@code parts} is also returned. */
     record FindEvent(List<PartitionBound> parts, EventId id) implements ReadRequest {}
@@ -382,7 +400,9 @@ sealed interface ReadRequest {
             case LAST_VERSION -> lookup(StreamProperty.LAST_VERSION, in);
             case GENERATION_START -> lookup(StreamProperty.GENERATION_START, in);
             case TRIM_HISTORY -> lookup(StreamProperty.TRIM_HISTORY, in);
-            case EXPIRED_RANGE -> new ExpiredEvents(part(in), in.number(), in.number());
+            case EXPIRED_RANGE ->
+                    new ExpiredEvents(
+                            part(in), in.number(), in.number(), /* needsVersions= */ true);
             case FIND_EVENT -> {
                 EventId id = in.eventId();
                 yield new FindEvent(parts(in), id);

@@ -16,6 +16,8 @@ import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ListIncompleteException;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.SharedThreads;
+import io.sierra.storage.read.internal.PausingVisitor;
+import io.sierra.storage.read.internal.SkipBudget;
 import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import java.time.Duration;
@@ -289,7 +291,7 @@ final class RemoteReadService implements AutoCloseable {
                             asked.range(),
                             asked.count(),
                             asked.part().end(),
-                            page);
+                            new PausingVisitor(page, new SkipBudget()));
             case ReadRequest.ScanBatch batch -> {
                 new ScanBatchReader(
                                 store,
@@ -305,13 +307,11 @@ final class RemoteReadService implements AutoCloseable {
                 yield 0;
             }
             case ReadRequest.StreamLookup lookup -> lookUp(lookup, out);
-            case ReadRequest.ExpiredEvents(
-                            ReadRequest.PartitionBound part,
-                            long first,
-                            long end) -> {
-                ExpiredRangeCodec.write(store.expiredRange(part.partitionId(), first, end), out);
-                if (end == first + 1) {
-                    ExpiredRangeCodec.writeLoss(store.lostRange(part.partitionId(), first), out);
+            case ReadRequest.ExpiredEvents asked -> {
+                ExpiredRangeCodec.write(asked.readFrom(store), out);
+                if (asked.end() == asked.first() + 1) {
+                    ExpiredRangeCodec.writeLoss(
+                            store.lostRange(asked.part().partitionId(), asked.first()), out);
                 }
                 yield 0;
             }

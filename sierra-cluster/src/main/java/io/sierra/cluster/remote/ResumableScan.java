@@ -4,9 +4,11 @@ import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.read.internal.SkipBudget;
 import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /** Records what a local scan has delivered, so that another replica can continue the scan. */
 final class ResumableScan implements SelectiveVisitor {
@@ -34,6 +36,11 @@ final class ResumableScan implements SelectiveVisitor {
     @Override
     public IndexQuery query() {
         return SelectiveVisitor.queryOf(visitor);
+    }
+
+    @Override
+    public @Nullable SkipBudget skipBudget() {
+        return SelectiveVisitor.skipBudgetOf(visitor);
     }
 
     @Override

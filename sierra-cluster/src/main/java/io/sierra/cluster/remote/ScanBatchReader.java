@@ -6,6 +6,7 @@ import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.SharedThreads;
 import io.sierra.storage.read.internal.PartitionScan;
 import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.read.internal.SkipBudget;
 import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import java.util.Comparator;
@@ -30,9 +31,11 @@ final class ScanBatchReader implements SelectiveVisitor {
     private final EventReader store;
     private final ReadRequest.ScanBatch batch;
     private final Predicate<PartitionScan> isAvailable;
+    private final SkipBudget skips = new SkipBudget();
     private MessageWriter chunk = new MessageWriter(0);
     private long eventsLeft;
     private long lastNanos;
+    private long afterLastEvent;
     private long refused;
 
     ScanBatchReader(
@@ -58,7 +61,8 @@ final class ScanBatchReader implements SelectiveVisitor {
             long next = read(scan, lastNanos == 0 ? 1 : step);
             lastNanos = Math.max(1, lastNanos);
             out.number(scan.partitionId()).number(next).number(lastNanos).bytes(chunk.toBytes());
-            if (next > scan.range().first()) {
+            boolean hasPaused = skips.isSpent() && SkipBudget.hasPaused(afterLastEvent, next);
+            if (next > scan.range().first() && !hasPaused) {
                 queue.add(new ReadRequest.TimedScan(scan.from(next), lastNanos));
             }
         }
@@ -66,6 +70,7 @@ final class ScanBatchReader implements SelectiveVisitor {
 
     private long read(PartitionScan scan, long count) throws IOException {
         chunk = new MessageWriter(0);
+        afterLastEvent = scan.range().first();
         refused = -1;
         try {
             if (isAvailable.test(scan)) {
@@ -91,6 +96,11 @@ final class ScanBatchReader implements SelectiveVisitor {
     }
 
     @Override
+    public SkipBudget skipBudget() {
+        return skips;
+    }
+
+    @Override
     public boolean onSkipped(long first, long end) {
         EventPage.writeSkipped(first, end, chunk);
         return true;
@@ -103,6 +113,7 @@ final class ScanBatchReader implements SelectiveVisitor {
             return false;
         }
         EventPage.write(event, chunk);
+        afterLastEvent = event.partitionSequence() + 1;
         eventsLeft--;
         lastNanos = event.timestampNanos();
         return chunk.lengthBytes() < batch.maxBytes() / (2 * batch.scans().size());

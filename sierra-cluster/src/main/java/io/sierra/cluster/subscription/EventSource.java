@@ -6,6 +6,7 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.SkipBudget;
 import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 
@@ -28,10 +29,11 @@ abstract sealed class EventSource permits PartitionSource, StreamSource {
     abstract boolean begin(EventReader reader) throws IOException;
 
     /**
-     * Visits committed events from the position until the visitor stops; returns true if more
-     * remain. The visitor must pass each event to {@link #advancePast}.
+     * Visits committed events from the position until the visitor stops or the scan pauses; returns
+     * true if more remain. The visitor must pass each event to {@link #advancePast}.
      */
-    abstract boolean read(EventReader reader, EventVisitor visitor) throws IOException;
+    abstract boolean read(EventReader reader, SkipBudget skips, EventVisitor visitor)
+            throws IOException;
 
     /** Returns a visitor with which a read moves the position past the events outside a query. */
     EventVisitor selecting(IndexQuery query, EventVisitor visitor) {
@@ -39,8 +41,10 @@ abstract sealed class EventSource permits PartitionSource, StreamSource {
     }
 
     /** Like {@link #read}, but also moves the position past trailing expired events. */
-    boolean readToEnd(EventReader reader, EventVisitor visitor) throws IOException {
-        return read(reader, visitor); // in a partition, a tombstone always follows expired events
+    boolean readToEnd(EventReader reader, SkipBudget skips, EventVisitor visitor)
+            throws IOException {
+        // In a partition, a tombstone always follows expired events.
+        return read(reader, skips, visitor);
     }
 
     /**

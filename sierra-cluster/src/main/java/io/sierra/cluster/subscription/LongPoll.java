@@ -9,6 +9,7 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.SharedThreads;
 import io.sierra.storage.read.TextSearch;
+import io.sierra.storage.read.internal.SkipBudget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -188,6 +189,7 @@ public final class LongPoll implements PollControl {
         }
 
         private void readSlice() throws IOException {
+            SkipBudget skips = new SkipBudget();
             for (int i = 0; i < SLICE_SOURCES; i++) {
                 if (ended.get()) {
                     return;
@@ -196,7 +198,7 @@ public final class LongPoll implements PollControl {
                     if (!nextRound()) {
                         return;
                     }
-                } else if (!read(round.get(sourcesRead++))) {
+                } else if (!read(round.get(sourcesRead++), skips)) {
                     break;
                 }
             }
@@ -204,7 +206,7 @@ public final class LongPoll implements PollControl {
         }
 
         /** Reads a source; returns false if the thread should be yielded before continuing. */
-        private boolean read(Entry watched) throws IOException {
+        private boolean read(Entry watched, SkipBudget skips) throws IOException {
             current = watched;
             taken = isInterrupted ? taken : 0;
             isInterrupted = false;
@@ -219,6 +221,7 @@ public final class LongPoll implements PollControl {
                         selection.isEverything()
                                 ? watched.source.read(
                                         reader,
+                                        skips,
                                         watched.source.selecting(filter.query(), this::onEvent))
                                 : watched.source.readSelected(
                                         reader, selection, filter.query(), this::onEvent);

@@ -5,6 +5,9 @@ import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.PausingVisitor;
+import io.sierra.storage.read.internal.SkipBudget;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
@@ -123,8 +126,15 @@ final class PartitionEventNotifier implements EventVisitor {
         examined = 0;
         long first = position;
         try {
-            return reader.scanPartition(
-                    partitionId, first, watermark - 1, SLICE_EVENTS, watermark, this);
+            long next =
+                    reader.scanPartition(
+                            partitionId,
+                            ScanRange.ascending(first, watermark - 1),
+                            SLICE_EVENTS,
+                            watermark,
+                            new PausingVisitor(this, new SkipBudget()));
+            position = Math.max(position, next);
+            return next != ScanRange.NO_MORE;
         } catch (IOException | RuntimeException | Error e) {
             // Wake all watchers: each detects corruption in its own stream, and the rest continue.
             LOG.warn(

@@ -5,7 +5,9 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.PausingVisitor;
 import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.read.internal.SkipBudget;
 import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -46,11 +48,17 @@ final class PartitionSource extends EventSource {
     }
 
     @Override
-    boolean read(EventReader reader, EventVisitor visitor) throws IOException {
+    boolean read(EventReader reader, SkipBudget skips, EventVisitor visitor) throws IOException {
         long watermark = reader.watermark(partitionId());
-        return next < watermark
-                && reader.scanPartition(
-                        partitionId(), next, watermark - 1, Long.MAX_VALUE, watermark, visitor);
+        if (next >= watermark) {
+            return false;
+        }
+        PausingVisitor pausing = new PausingVisitor(visitor, skips);
+        long rest = scan(reader, ScanRange.ascending(next, watermark - 1), watermark, pausing);
+        if (rest != ScanRange.NO_MORE && pausing.wantsMore()) {
+            next = rest;
+        }
+        return rest != ScanRange.NO_MORE;
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.SkipBudget;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -101,7 +102,7 @@ final class StreamSource extends EventSource {
     }
 
     @Override
-    boolean read(EventReader reader, EventVisitor visitor) throws IOException {
+    boolean read(EventReader reader, SkipBudget skips, EventVisitor visitor) throws IOException {
         long watermark = reader.watermark(partitionId());
         return watermark != endWatermark
                 && reader.scanStream(
@@ -120,7 +121,8 @@ final class StreamSource extends EventSource {
     }
 
     @Override
-    boolean readToEnd(EventReader reader, EventVisitor visitor) throws IOException {
+    boolean readToEnd(EventReader reader, SkipBudget skips, EventVisitor visitor)
+            throws IOException {
         long watermark = reader.watermark(partitionId());
         boolean[] hasAny = {false};
         EventVisitor noting =

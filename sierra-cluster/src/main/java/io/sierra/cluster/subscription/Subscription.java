@@ -8,6 +8,7 @@ import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.PartitionUnreachableException;
 import io.sierra.storage.read.SharedThreads;
+import io.sierra.storage.read.internal.SkipBudget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -232,6 +233,9 @@ public final class Subscription implements Feed {
         /** Number of events that the current run may still read. */
         private int budget;
 
+        /** The expired events that the current run may still skip. */
+        private SkipBudget skips = new SkipBudget();
+
         /** Whether any position has changed since the last caught-up notification. */
         private boolean moved = true;
 
@@ -370,6 +374,7 @@ public final class Subscription implements Feed {
 
         private void deliver() throws IOException {
             budget = SLICE_EVENTS;
+            skips = new SkipBudget();
             if (isRetryDue) {
                 unreadable.forEach(sources::queue);
                 unreadable.clear();
@@ -378,7 +383,11 @@ public final class Subscription implements Feed {
                 return;
             }
             boolean canContinue = true;
-            while (canContinue && budget > 0 && failure.get() == null && tasks.isEmpty()) {
+            while (canContinue
+                    && budget > 0
+                    && !skips.isSpent()
+                    && failure.get() == null
+                    && tasks.isEmpty()) {
                 canContinue =
                         subscriber.isReady()
                                 && (redeliver() || (!reportIfCaughtUp() && readNext()));
@@ -494,7 +503,7 @@ public final class Subscription implements Feed {
             boolean more;
             try {
                 long before = source.position();
-                more = source.readToEnd(reader, source.selecting(filter.query(), visitor));
+                more = source.readToEnd(reader, skips, source.selecting(filter.query(), visitor));
                 moved |= source instanceof PartitionSource && source.position() != before;
             } catch (SharedThreads.InArchiveException e) {
                 sources.queue(watched);

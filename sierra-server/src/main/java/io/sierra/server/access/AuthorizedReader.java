@@ -20,6 +20,7 @@ import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
 import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.read.internal.SkipBudget;
 import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -27,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An event reader for a user who may not read every stream. Reads by event id or by partition skip
@@ -265,6 +267,11 @@ public final class AuthorizedReader implements EventReader {
         @Override
         public IndexQuery query() {
             return SelectiveVisitor.queryOf(visitor);
+        }
+
+        @Override
+        public @Nullable SkipBudget skipBudget() {
+            return SelectiveVisitor.skipBudgetOf(visitor);
         }
 
         @Override

@@ -56,6 +56,6 @@ public record ReadContext(
         if (!LongRead.hasOwnThread()) {
             throw new ElsewhereException();
         }
-        LongRead.requireWanted();
+        LongRead.beginNextSlice();
     }
 }

@@ -346,9 +346,9 @@ public final class BucketReader {
                             bounded,
                             count);
             if (fill == null) {
-                return visit(scanner, count, visitor);
+                return ScanLoop.visit(scanner, count, visitor);
             }
-            long next = visit(scanner, count, fill.copying(cursor, visitor));
+            long next = ScanLoop.visit(scanner, count, fill.copying(cursor, visitor));
             fill.endScan(lastIndexedVersion(stream.key()));
             return next;
         }
@@ -366,7 +366,7 @@ public final class BucketReader {
         try (FrameCursor cursor = cursor().asOf(watermark)) {
             PartitionScanner scanner =
                     scannerOf(cursor, partitionId, range.upTo(watermark - 1), count);
-            return visit(indexed(scanner, count, visitor), count, visitor);
+            return ScanLoop.visit(indexed(scanner, count, visitor), count, visitor);
         }
     }
 
@@ -395,6 +395,13 @@ public final class BucketReader {
         }
     }
 
+    ExpiredRange findLoss(int partitionId, long first, long end) throws IOException {
+        try (FrameCursor cursor = cursor()) {
+            ScanRange range = ScanRange.ascending(first, end - 1);
+            return LossSearch.run(scannerOf(cursor, partitionId, range, end - first));
+        }
+    }
+
     @Nullable LostRange lostRange(int partitionId, long sequence) throws IOException {
         FoundEvent found = new FoundEvent();
         if (index.lastSequenceUpTo(partitionId, sequence, found) < 0) {
@@ -411,36 +418,6 @@ public final class BucketReader {
 
     private BooleanSupplier isOffline(int partitionId) {
         return () -> offlineReason.apply(partitionId) != null;
-    }
-
-    /** Visits a page of events; returns the resume position or {@link ScanRange#NO_MORE}. */
-    private static long visit(EventScanner scanner, long count, EventVisitor visitor)
-            throws IOException {
-        long left = count;
-        long skipped = 0;
-        long budget = scanner.isSelective() ? ScanRange.MAX_LOOKED_AT : Long.MAX_VALUE;
-        while (scanner.isInRange()) {
-            if (budget <= 0 || scanner.isStopped() || (left == 0 && !scanner.looksAhead())) {
-                return scanner.number();
-            }
-            if (scanner.moveToCurrent()) {
-                budget -= scanner.cost();
-                if (left == 0) {
-                    return scanner.number();
-                }
-                if (scanner.isSelected()) {
-                    left = visitor.onEvent(scanner.cursor) ? left - 1 : 0;
-                }
-                scanner.advance();
-            } else {
-                budget--;
-                if (++skipped > ScanRange.MAX_LOOKED_AT) {
-                    SharedThreads
-                            .requireDedicatedThread(); // a tombstone may hide millions of events
-                }
-            }
-        }
-        return ScanRange.NO_MORE;
     }
 
     /** Moves to an event within a frame; returns false if the event is permanently lost. */

@@ -237,6 +237,16 @@ public interface EventReader {
                         + " use the reader of a store or node");
     }
 
+    /**
+     * Like {@link #expiredRange}, for a caller that needs no last versions. The search can
+     * therefore jump over compacted events.
+     */
+    @Internal
+    default ExpiredRange findLoss(int partitionId, long firstSequence, long endSequence)
+            throws IOException {
+        return expiredRange(partitionId, firstSequence, endSequence);
+    }
+
     /** Returns the accepted loss that includes a committed sequence, or null if none is known. */
     @Internal
     default @Nullable LostRange lostRange(int partitionId, long sequence) throws IOException {

@@ -2,6 +2,7 @@ package io.sierra.storage.read;
 
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
+import io.sierra.storage.read.internal.SkipBudget;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.LostEntries;
@@ -27,7 +28,7 @@ public record ExpiredRange(long endSequence, long lostSequence, List<LastVersion
     public static final long NONE = -1;
 
     /** Maximum number of index lookups in one read. */
-    private static final int MAX_LOOKUPS = 100_000;
+    private static final int MAX_LOOKUPS = SkipBudget.SLICE_STEPS;
 
     /** A read stops at this many last versions, so that the result fits into one message. */
     private static final int MAX_VERSIONS = 2_000;

@@ -63,6 +63,9 @@ public final class FrameCursor implements EventView, AutoCloseable {
     /** True if the segment is in cold storage, where every request is slow. */
     private boolean isInArchive;
 
+    /** The result of the last {@link #moveToHeader}; null after {@link #close}. */
+    private @Nullable FrameReader lastFrame;
+
     private boolean isSequential;
     private boolean readsBackwards;
 
@@ -179,15 +182,21 @@ public final class FrameCursor implements EventView, AutoCloseable {
                 reader.verifyBody();
             }
             boolean isPacked = pieces != null || compressed != null;
-            return reader == null || (isPacked && reader.kind() == FrameKind.FILLER)
-                    ? null
-                    : reader;
+            lastFrame =
+                    reader == null || (isPacked && reader.kind() == FrameKind.FILLER)
+                            ? null
+                            : reader;
+            return lastFrame;
         } catch (CorruptSegmentException e) {
             throw reported(e, location);
         } catch (NoSuchFileException | UnreachableException e) {
             onCorruptFrame.accept(location);
             throw e;
         }
+    }
+
+    @Nullable FrameReader lastFrame() {
+        return lastFrame;
     }
 
     /** Verifies the whole current frame, so that the caller can iterate over its events. */
@@ -530,6 +539,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
         directory = null;
         compressed = null;
         frame = null;
+        lastFrame = null;
     }
 
     public FrameReader frame() {

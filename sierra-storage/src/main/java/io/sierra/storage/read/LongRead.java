@@ -1,5 +1,6 @@
 package io.sierra.storage.read;
 
+import io.sierra.protocol.internal.Internal;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 
@@ -34,6 +35,21 @@ public final class LongRead {
     /** Returns true if this thread's read has been cancelled; false outside of {@link #run}. */
     public static boolean isAbandoned() {
         return IS_ABANDONED.isBound() && IS_ABANDONED.get().getAsBoolean();
+    }
+
+    /**
+     * Lets other reads run between two slices of a read that cannot return early.
+     *
+     * @throws SharedThreads.InArchiveException on a shared thread, to move the read to another pool
+     */
+    @Internal
+    public static void beginNextSlice() throws IOException {
+        if (hasOwnThread()) {
+            requireWanted();
+            Thread.yield(); // virtual threads share their carriers, and are not preempted
+        } else {
+            SharedThreads.requireDedicatedThread();
+        }
     }
 
     /** Throws if this thread's read {@link #isAbandoned}. */

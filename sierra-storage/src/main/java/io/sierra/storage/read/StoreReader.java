@@ -462,6 +462,16 @@ public final class StoreReader implements EventReader {
 
     @Internal
     @Override
+    public ExpiredRange findLoss(int partitionId, long firstSequence, long endSequence)
+            throws IOException {
+        return readUnlessOffline(
+                partitionId,
+                endSequence,
+                () -> buckets.of(partitionId).findLoss(partitionId, firstSequence, endSequence));
+    }
+
+    @Internal
+    @Override
     public @Nullable LostRange lostRange(int partitionId, long sequence) throws IOException {
         return readUnlessOffline(
                         partitionId,

@@ -8,6 +8,7 @@ import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.id.OwnStreams;
+import io.sierra.protocol.internal.BoundedScan;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -105,6 +106,7 @@ public final class EventLookup {
                 words.addAll(List.of("NAMES", names.size()));
                 words.addAll(names);
             }
+            words.addAll(BoundedScan.OPTION);
             words.addAll(List.of("PREVIEW", 0));
             Page page = dispatcher.call(RemoteCall.read(words, partition, EventLookup::readPage));
             for (StoredEvent event : page.events()) {

@@ -9,9 +9,14 @@ import io.sierra.server.connection.Read;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.read.ElsewhereException;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.LongRead;
 import io.sierra.storage.read.ReadAhead;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.PausingVisitor;
+import io.sierra.storage.read.internal.SkipBudget;
 import java.io.IOException;
 
 /**
@@ -39,22 +44,37 @@ public final class PartitionScanCommand implements ServerCommand {
 
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
+            scan.answer(context, EventView::partitionSequence, out, page -> fill(page, context));
+        }
+
+        /** A reply without {@code next} needs an event, after which the client continues. */
+        private long fill(PageWriter page, ReadContext context) throws IOException {
+            long next = readSlice(scan.range(), page, context);
+            while (next != ScanRange.NO_MORE
+                    && page.count() == 0
+                    && scan.count() > 0
+                    && !scan.includesNext()) {
+                if (!LongRead.hasOwnThread()) {
+                    throw new ElsewhereException();
+                }
+                LongRead.beginNextSlice();
+                next = readSlice(scan.range().from(next), page, context);
+            }
+            return next;
+        }
+
+        private long readSlice(ScanRange range, PageWriter page, ReadContext context)
+                throws IOException {
             boolean hasPrefixes = !scan.prefixes().isEmpty();
-            scan.answer(
-                    context,
-                    EventView::partitionSequence,
-                    out,
-                    page ->
-                            context.reader()
-                                    .scanPartition(
-                                            context.partitionId(),
-                                            scan.range(),
-                                            hasPrefixes ? ScanRange.MAX_LOOKED_AT : scan.count(),
-                                            context.watermark(),
-                                            hasPrefixes
-                                                    ? new PrefixScan(
-                                                            scan.prefixes(), scan.count(), page)
-                                                    : page));
+            EventVisitor visitor =
+                    hasPrefixes ? new PrefixScan(scan.prefixes(), scan.count(), page) : page;
+            return context.reader()
+                    .scanPartition(
+                            context.partitionId(),
+                            range,
+                            hasPrefixes ? ScanRange.MAX_LOOKED_AT : scan.count(),
+                            context.watermark(),
+                            new PausingVisitor(visitor, new SkipBudget()));
         }
     }
 }

@@ -86,7 +86,7 @@ record ScanRequest(
         }
     }
 
-    private boolean includesNext() {
+    boolean includesNext() {
         return !range.selection().isEverything() || !prefixes.isEmpty();
     }
 

@@ -9,6 +9,7 @@ import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ExpiredRange;
+import io.sierra.storage.read.LongRead;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 import java.util.function.BiPredicate;
@@ -21,6 +22,9 @@ import java.util.function.BiPredicate;
 final class ExpiredEventDetector {
     /** After this many application tombstones, all earlier gaps count as application events. */
     private static final int MAX_TOMBSTONES = 256;
+
+    /** The pages of tombstones that a search reads before other reads get their turn. */
+    private static final int SLICE_PAGES = 16;
 
     private final int partitionId;
 
@@ -50,7 +54,7 @@ final class ExpiredEventDetector {
             return true;
         }
         for (long next = first; next < end; ) {
-            ExpiredRange range = reader.expiredRange(partitionId, next, end);
+            ExpiredRange range = reader.findLoss(partitionId, next, end);
             if (range.lostSequence() != ExpiredRange.NONE) {
                 return true;
             }
@@ -103,6 +107,9 @@ final class ExpiredEventDetector {
         boolean[] isFound = {false};
         for (int id = 0; id < positions.length && !isFound[0]; id++) {
             long position = positions[id];
+            if (position == 0) {
+                continue; // no event precedes the start
+            }
             visitNewestFirst(
                     reader,
                     id,
@@ -138,7 +145,11 @@ final class ExpiredEventDetector {
                                             || visitor.test(tombstone, payloadOf(event)));
                     return continues[0];
                 };
-        for (long next = Long.MAX_VALUE; continues[0] && next != ScanRange.NO_MORE; ) {
+        long next = Long.MAX_VALUE;
+        for (int pages = 1; continues[0] && next != ScanRange.NO_MORE; pages++) {
+            if (pages % SLICE_PAGES == 0) {
+                LongRead.beginNextSlice();
+            }
             ScanRange range = new ScanRange(0, next, /* isBackwards= */ true);
             next =
                     reader.scanStream(

@@ -4,6 +4,7 @@ import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.internal.FeedToken;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.internal.PartitionScan;
+import io.sierra.storage.read.internal.SkipBudget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -55,6 +56,7 @@ final class FeedMerger {
     private long skippedBytes;
 
     private final PageGaps gaps;
+    private final SkipBudget skips = new SkipBudget();
 
     FeedMerger(
             EventReader reader,
@@ -79,26 +81,41 @@ final class FeedMerger {
      */
     FeedPage merge(FeedToken start, long[] ends, PreparedPage prepared) throws IOException {
         open(start, ends, prepared);
-        boolean isFull = false;
-        while (!isFull && !heads.isEmpty()) {
-            PartitionCursor cursor = heads.remove();
-            if (cursor.isSortTimeCached()) {
-                if (cursor.peek() == null) {
-                    continue;
-                }
-            } else if (!takeTransaction(cursor)) {
-                heads.add(cursor);
-                break;
-            }
-            requeue(cursor);
-            isFull = skippedEvents >= MAX_SKIPPED_EVENTS || skippedBytes >= MAX_SKIPPED_BYTES;
-        }
-        FeedToken token = passed.isEmpty() ? start : start.copy();
+        boolean endsInGaps = takeTransactions() && skips.isSpent();
+        FeedToken token = passed.isEmpty() && !endsInGaps ? start : start.copy();
         passed.forEach((partitionId, last) -> {
             token.next()[partitionId] = last.sequence() + 1;
             token.hashes()[partitionId] = last.hash();
         });
+        if (endsInGaps) {
+            for (PartitionCursor cursor : heads) {
+                cursor.passGaps(token); // or the next page would spend its budget on the same gaps
+            }
+        }
         return new FeedPage(events, token, heads.isEmpty(), gaps.skipsExpired());
+    }
+
+    /** Fills the page; returns false if the last transaction did not fit. */
+    private boolean takeTransactions() throws IOException {
+        boolean isFull = false;
+        while (!isFull && !heads.isEmpty() && !heads.element().isPaused()) {
+            PartitionCursor cursor = heads.remove();
+            if (cursor.isSortTimeCached()) {
+                if (cursor.peek() != null || cursor.isPaused()) {
+                    requeue(cursor);
+                }
+            } else if (takeTransaction(cursor)) {
+                requeue(cursor);
+                isFull =
+                        skippedEvents >= MAX_SKIPPED_EVENTS
+                                || skippedBytes >= MAX_SKIPPED_BYTES
+                                || skips.isSpent();
+            } else {
+                heads.add(cursor);
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Accounts for the events that begin the page. */
@@ -127,7 +144,7 @@ final class FeedMerger {
     @Nullable PreparedPage remainder() {
         encoder.reset();
         heads.forEach(cursor -> encoder.charge(cursor.bufferedBytes()));
-        return !heads.isEmpty() && encoder.hasRoom() && gaps.showsAllGaps()
+        return !heads.isEmpty() && encoder.hasRoom() && gaps.showsAllGaps() && !skips.isSpent()
                 ? new PreparedPage(heads)
                 : null;
     }
@@ -144,8 +161,8 @@ final class FeedMerger {
             PartitionLookahead lookahead = session.lookahead(id);
             PartitionCursor cursor =
                     new PartitionCursor(
-                            id, next[id], ends[id], reader, filter, lookahead, share, encoder,
-                            gaps);
+                            id, next[id], ends[id], reader, filter, lookahead, share, encoder, gaps,
+                            skips);
             prepared.handOverTo(cursor);
             requeue(cursor);
         }

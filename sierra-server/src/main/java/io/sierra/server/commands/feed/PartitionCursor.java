@@ -2,11 +2,15 @@ package io.sierra.server.commands.feed;
 
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.internal.EventHash;
+import io.sierra.protocol.internal.FeedToken;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.SharedThreads;
 import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.read.internal.SkipBudget;
 import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -31,6 +35,11 @@ final class PartitionCursor implements SelectiveVisitor {
 
     private final FeedEventEncoder encoder;
     private final PageGaps pageGaps;
+    private final SkipBudget skips;
+
+    /** A read that already has an event leaves the page's budget to the reads that have none. */
+    private final SkipBudget readAheadSkips = new SkipBudget(0);
+
     private ArrayDeque<Step> buffer = new ArrayDeque<>();
     private long bufferedBytes;
     private int passedCount;
@@ -72,6 +81,8 @@ final class PartitionCursor implements SelectiveVisitor {
 
     private long sortTime;
 
+    private boolean isPaused;
+
     PartitionCursor(
             int partitionId,
             long position,
@@ -81,7 +92,9 @@ final class PartitionCursor implements SelectiveVisitor {
             PartitionLookahead lookahead,
             PageLimit share,
             FeedEventEncoder encoder,
-            PageGaps pageGaps) {
+            PageGaps pageGaps,
+            SkipBudget skips) {
+        this.skips = skips;
         this.pageGaps = pageGaps;
         this.partitionId = partitionId;
         this.position = position;
@@ -117,11 +130,14 @@ final class PartitionCursor implements SelectiveVisitor {
      */
     boolean updateSortTime() throws IOException {
         EventHeader head =
-                isSortTimeCached() ? lookahead.cachedHead(position, pageGaps.orderQuery()) : null;
+                isSortTimeCached() && !isPaused
+                        ? lookahead.cachedHead(position, pageGaps.orderQuery())
+                        : null;
         if (head == null) {
             Step next = peek();
             if (next == null) {
-                return false;
+                sortTime = Long.MIN_VALUE; // after a pause, the next event may precede all others
+                return isPaused;
             }
             head = next.header();
         }
@@ -135,25 +151,54 @@ final class PartitionCursor implements SelectiveVisitor {
         return readCount == 0;
     }
 
-    /** Returns the next event without passing it, or null at the end. */
+    /** Returns true if the page's budget has run out before the next event was found. */
+    boolean isPaused() {
+        return isPaused;
+    }
+
+    /** Returns the next event without passing it; null at the end, or after a pause. */
     @Nullable Step peek() throws IOException {
-        if (buffer.isEmpty() && unread < end) {
+        if (buffer.isEmpty() && unread < end && !isPaused) {
             read(readCount == 0 ? share.events() + 1 : readCount / 4);
+            isPaused = buffer.isEmpty() && unread < end;
         }
         return buffer.peek();
     }
 
     private void read(long count) throws IOException {
         batchBytes = 0;
-        long batchEnd = unread;
         long limit =
                 reader.isPrefetched(partitionId, unread)
                         ? 1
                         : Math.clamp(count, MIN_BATCH, MAX_BATCH);
-        if (!reader.scanPartition(partitionId, unread, end - 1, limit, end, this)
-                || unread == batchEnd) {
+        long next =
+                reader.scanPartition(
+                        partitionId, ScanRange.ascending(unread, end - 1), limit, end, this);
+        if (next == ScanRange.NO_MORE) {
             unread = end;
+        } else {
+            addGapBefore(next);
+            unread = next;
         }
+    }
+
+    /**
+     * Moves a page's token past the gaps that the cursor has read before its next event. Ends the
+     * use of the cursor.
+     */
+    void passGaps(FeedToken token) throws IOException {
+        Step head = buffer.peek();
+        PageGaps.Range found = head == null ? gaps : head.gaps();
+        if (found == null && !isPaused) {
+            return;
+        }
+        long next = head == null ? unread : head.header().sequence();
+        pageGaps.onPassed(partitionId, found, head == null ? hasSkipped : head.followsSkip());
+        token.next()[partitionId] = next;
+        token.hashes()[partitionId] =
+                found != null && found.end() == next
+                        ? EventHash.UNKNOWN
+                        : EventHeader.hashBefore(reader, partitionId, next);
     }
 
     /** After this cursor's page, reads the events that the next page will probably need. */
@@ -175,6 +220,9 @@ final class PartitionCursor implements SelectiveVisitor {
                     read(wanted - buffer.size());
                     return null;
                 });
+                if (batchBytes == 0) {
+                    return; // the scan has paused, or has reached the end
+                }
                 leftBytes -= batchBytes;
             }
         } catch (IOException | RuntimeException _) {
@@ -223,6 +271,11 @@ final class PartitionCursor implements SelectiveVisitor {
     @Override
     public IndexQuery query() {
         return pageGaps.query();
+    }
+
+    @Override
+    public SkipBudget skipBudget() {
+        return buffer.isEmpty() ? skips : readAheadSkips;
     }
 
     @Override

@@ -2,7 +2,10 @@ package io.sierra.server.commands.feed;
 
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.PausingVisitor;
 import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.read.internal.SkipBudget;
 import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -95,14 +98,16 @@ final class PartitionLookahead {
     /** Searches further than necessary, so that the next events need no read of their own. */
     private void search(long sequence, EventReader reader, long end) throws IOException {
         Search search = new Search(sequence, Math.min(end, sequence + WINDOW + WINDOW / 4));
-        var _ =
-                reader.scanPartition(
-                        partitionId,
-                        searchedTo,
-                        Math.min(end, sequence + MAX_SKIPPED) - 1,
-                        search.end - searchedTo,
-                        end,
-                        search);
+        ScanRange range =
+                ScanRange.ascending(searchedTo, Math.min(end, sequence + MAX_SKIPPED) - 1);
+        long next = searchedTo;
+        // Another node may pause before the end of the window.
+        for (boolean isPaused = true; isPaused && next < search.end; ) {
+            long count = search.end - next;
+            PausingVisitor pausing = new PausingVisitor(search, new SkipBudget(count));
+            next = reader.scanPartition(partitionId, range.from(next), count, end, pausing);
+            isPaused = next != ScanRange.NO_MORE && pausing.wantsMore();
+        }
         if (search.bytes >= MAX_SEARCH_BYTES) {
             nextSearch = sequence + (searchedTo - sequence) / 2;
         } else if (found == null) {

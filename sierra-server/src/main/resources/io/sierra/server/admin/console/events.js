@@ -66,7 +66,8 @@ export function pageOf(session, stream, {newestFirst = false, from = null, to = 
 /** A page of the events of a partition, with the same options. */
 export function partitionPageOf(session, partition, {newestFirst = false, from = null, count, filter}) {
     const range = newestFirst ? [from ?? '+', '-'] : [from ?? '-', '+'];
-    return scan(session, ['EPSCAN', partition, ...range, 'COUNT', count], newestFirst, filter);
+    // With a filter, a page may be empty, and so ends early among expired events.
+    return scan(session, ['EPSCAN', partition, ...range, 'COUNT', count], newestFirst, {...filter, since: filter?.since ?? 0});
 }
 
 /** Whether the server's CONTAINS finds a text in the event; subscriptions have no such filter. */

@@ -5,6 +5,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.BoundedScan;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.cli.tool.CommandFailedException;
@@ -73,6 +74,9 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
     private boolean skipsUnavailable = true;
     private List<Object> scanFields = EventRow.FIELDS;
 
+    /** True if events of the store may have expired, as of the last cut. */
+    private boolean hasExpiry;
+
     /** Temporary errors are not retried before this time, so that they delay a backup only once. */
     private long retriesFromNanos = System.nanoTime();
 
@@ -105,6 +109,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
         try {
             RespValue.Dictionary reply = takeCut();
             cut = read(reply);
+            hasExpiry = cut.store().features().contains(Features.EXPIRED);
             history = historyIn(reply, cut);
             isDrill = reply.entries().containsKey("drill");
             drillTime =
@@ -277,6 +282,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
         if (!historyIn(reply, later).equals(history)) {
             throw new IOException("another store now answers at the server's address");
         }
+        hasExpiry = later.store().features().contains(Features.EXPIRED);
         wasLastCutOfOneInstant = later.isOfOneInstant();
         pacer.onCut(eventsIn(later));
         return new EventBackup.Cut(later.store().features(), later.ends(), later.isOfOneInstant());
@@ -363,20 +369,30 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
     }
 
     private List<Object> scan(int partitionId, long first, long end, int count) {
-        return Stream.concat(
-                        Stream.of("EPSCAN", partitionId, first, end - 1, "COUNT", count),
-                        scanFields.stream())
+        return scan(List.of("EPSCAN", partitionId, first, end - 1, "COUNT", count));
+    }
+
+    private List<Object> scan(List<Object> range) {
+        return Stream.of(range, hasExpiry ? BoundedScan.OPTION : List.of(), scanFields)
+                .flatMap(List::stream)
                 .toList();
     }
 
-    private List<RespValue.Dictionary> readPage(int partitionId, long first, long end, int count)
+    private RespValue readPage(int partitionId, long first, long end, int count)
             throws IOException {
         RespValue reply = callOnPartition(scan(partitionId, first, end, count).toArray());
         if (reply instanceof RespValue.Failed) {
             scanFields = List.of();
             reply = callOnPartition(scan(partitionId, first, end, count).toArray());
         }
-        return StreamRef.eventsOf(reply);
+        return reply;
+    }
+
+    /** Returns the sequence at which a scan continues, or -1 if its reply does not name one. */
+    private static long nextOf(RespValue page) throws IOException {
+        return page.asDictionary().entries().get("next") instanceof RespValue.Int(long next)
+                ? next
+                : -1;
     }
 
     /**
@@ -406,9 +422,9 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
         int maxEvents = PAGE_EVENTS;
         while (next < end) {
             int count = Math.min(maxEvents, pacer.pageEvents());
-            List<RespValue.Dictionary> events;
+            RespValue page;
             try {
-                events = readPage(partitionId, next, end, count);
+                page = readPage(partitionId, next, end, count);
             } catch (UnreadablePartitionException e) {
                 if (count == 1 || !String.valueOf(e.getMessage()).startsWith("READERR")) {
                     throw e;
@@ -416,6 +432,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
                 maxEvents = Math.ceilDiv(count, 10); // to get the events before the unreadable one
                 continue;
             }
+            List<RespValue.Dictionary> events = StreamRef.eventsOf(page);
             Long2LongHashMap fractions = StoredFractions.of(events, link);
             // A single event may be so large that a second page does not fit into the heap.
             if (count == PAGE_EVENTS && events.size() > 1) {
@@ -428,6 +445,9 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
             }
             if (!events.isEmpty()) {
                 pacer.onPage(events.size());
+                lastProgressNanos = System.nanoTime();
+            } else if (nextOf(page) > next) {
+                next = nextOf(page);
                 lastProgressNanos = System.nanoTime();
             } else if (isGap(partitionId, next, end)) {
                 return;
@@ -446,10 +466,15 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
      * single scan must pass the range, because the next request may reach another replica.
      */
     private boolean isGap(int partitionId, long first, long end) throws IOException {
-        List<RespValue.Dictionary> next =
-                StreamRef.eventsOf(callOnPartition("EPSCAN", partitionId, first, "+", "COUNT", 1));
+        RespValue page =
+                callOnPartition(
+                        scan(List.of("EPSCAN", partitionId, first, "+", "COUNT", 1)).toArray());
+        List<RespValue.Dictionary> next = StreamRef.eventsOf(page);
         if (!next.isEmpty()) {
             return next.getFirst().number("partition_sequence") >= end;
+        }
+        if (nextOf(page) >= end) {
+            return true;
         }
         ExpiredRange last = gone(partitionId, end - 1, end); // no tombstone follows lost events
         return last != null && last.lostSequence() != ExpiredRange.NONE;

@@ -60,9 +60,14 @@ public record ExportScanSpec(
 
     /** Returns the id of a partition, given its id or one of its keys; -1 if it has no events. */
     public static long idOfPartition(ReconnectingClient link, String selector) throws IOException {
-        List<RespValue.Dictionary> first =
-                StreamRef.eventsOf(link.call(List.of("EPSCAN", selector, "-", "+", "COUNT", "1")));
-        return first.isEmpty() ? -1 : first.getFirst().number("partition_id");
+        // The oldest event may follow many expired events, but not every server scans backward.
+        RespValue page =
+                link.call(List.of("EPSCAN", selector, "+", "-", "COUNT", "1"), "INVALIDARG", "ERR");
+        if (page instanceof RespValue.Failed) {
+            page = link.call(List.of("EPSCAN", selector, "-", "+", "COUNT", "1"));
+        }
+        List<RespValue.Dictionary> events = StreamRef.eventsOf(page);
+        return events.isEmpty() ? -1 : events.getFirst().number("partition_id");
     }
 
     /** Creates the scan of a stream, which may be empty. A null key means the default key. */
