@@ -457,6 +457,12 @@ final class AcceptedLossTest {
                                 .limit(1)
                                 .toList());
         assertThat(store.get(lost.id(), _ -> true)).isFalse();
+        int id = lost.partitionId();
+        long end = store.reader().watermark(id);
+        for (long first : new long[] {0, Math.min(end, lost.partitionSequence())}) {
+            assertThat(store.reader().findLoss(id, first, end).lostSequence())
+                    .isEqualTo(store.reader().expiredRange(id, first, end).lostSequence());
+        }
     }
 
     private static void assertServes(MemoryDevice device, List<StoredEvent> events)

@@ -19,15 +19,21 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.ElsewhereException;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ExpiredRange;
+import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.storage.read.PartitionUnreachableException;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StoredBytes;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
 import io.sierra.storage.read.internal.PartitionScan;
+import io.sierra.storage.read.internal.PausingVisitor;
+import io.sierra.storage.read.internal.SkipBudget;
 import io.sierra.storage.selection.internal.IndexQuery;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -36,6 +42,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -600,6 +607,58 @@ final class RemotePartitionsTest {
         nodes.getFirst().releases().onHello(2, new Release("0.4.0", 7));
         assertThat(readPrefetched(3, 4, EVENTS)).containsExactly(3L, 4L);
         assertThat(sent).hasOnlyElementsOfType(ReadRequest.PartitionEvents.class);
+    }
+
+    @Test
+    void scanOfManyExpiredEvents_takesSeveralRequests_andPausesOnlyWithABudget() throws IOException {
+        long end = appendExpiredEvents(25_000);
+        ScanRange rest = ScanRange.ascending(EVENTS, end - 1);
+        List<Long> sequences = new ArrayList<>();
+        EventVisitor visitor = event -> sequences.add(event.partitionSequence());
+
+        assertThat(reader().scanPartition(partitionId, rest, 5, end, visitor)).isEqualTo(ScanRange.NO_MORE);
+        assertThat(sent).hasSize(3);
+        ScanRange back = new ScanRange(0, end - 2, /* isBackwards= */ true);
+        var _ = reader().scanPartition(partitionId, back, 1, end, visitor);
+        assertThat(sequences).containsExactly(end - 1, EVENTS - 1L);
+
+        EventReader batching = reader().batching();
+        batching.prefetch(Stream.of(PartitionScan.of(partitionId, EVENTS, end)), 10, IndexQuery.ALL);
+        for (EventReader each : List.of(reader(), batching)) {
+            SkipBudget skips = new SkipBudget();
+            assertThat(each.scanPartition(partitionId, rest, 5, end, new PausingVisitor(visitor, skips)))
+                    .isEqualTo(EVENTS + SkipBudget.SLICE_STEPS);
+            assertThat(skips.isSpent()).isTrue();
+        }
+    }
+
+    @Test
+    void findLoss_omitsTheLastVersions_unlessTheNodeIsOlder() throws IOException {
+        long end = appendExpiredEvents(1_000);
+
+        assertThat(reader().findLoss(partitionId, 0, end)).isEqualTo(new ExpiredRange(end, ExpiredRange.NONE, List.of()));
+        ignoreLimits = true;
+        assertThat(reader().findLoss(partitionId, 0, end).lastVersions()).hasSize(1);
+    }
+
+    @Test
+    void filterThatEveryEventPasses_fillsAPageFromSeveralResponses() throws IOException {
+        ScanRange all = ScanRange.ascending(0, EVENTS).selecting(new EventSelection(0, Long.MAX_VALUE));
+
+        assertThat(reader().scanPartition(partitionId, all, 300, EVENTS, _ -> true)).isEqualTo(300);
+    }
+
+    /** Appends events and their tombstone to the partition, and returns its end. */
+    private long appendExpiredEvents(int count) throws IOException {
+        EventStore full = stores.getLast();
+        NewEvent event =
+                new NewEvent(StreamId.of("old"), new byte[] {'E'}, null, new ExpectedVersion.Any(), NewEvent.NOW, new byte[0], new byte[0]);
+        for (int i = 0; i < count / 1_000; i++) {
+            full.append(STREAM.defaultPartitionKey(), Collections.nCopies(1_000, event));
+        }
+        NewEvent tombstone = ExpiryOrders.prefix(partitionId, "old", List.of(), 0, EVENTS + count);
+        full.append(Erasure.keyOf(partitionId), List.of(tombstone));
+        return full.reader().watermark(partitionId);
     }
 
     @Test
