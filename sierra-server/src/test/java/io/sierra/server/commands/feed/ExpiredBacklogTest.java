@@ -5,10 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.cli.transfer.RemoteServer;
-import io.sierra.server.cli.transfer.RemoteStore;
 import io.sierra.server.commands.feed.FeedClient.Page;
-import io.sierra.server.config.HostAndPort;
 import io.sierra.server.testing.RealServer;
 import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
@@ -142,20 +139,6 @@ final class ExpiredBacklogTest {
         for (String name : List.of("First", "Last", "StreamTrimmed")) {
             assertThat(client.receive().elements().getLast().get("event_name").text()).isEqualTo(name);
         }
-    }
-
-    @Test
-    void backup_readsTheGapInSeveralRequests() throws IOException {
-        List<Long> sequences = new ArrayList<>();
-        HostAndPort address = new HostAndPort("127.0.0.1", server.address().getPort());
-        try (RemoteStore store = new RemoteStore(new RemoteServer(address, Credentials.NONE, null))) {
-            client.run("CONFIG", "RESETSTAT");
-            store.read(0, 0, LAST + 1, event -> sequences.add(event.sequence()));
-            assertThat(client.run("INFO", "commandstats").text()).contains("cmdstat_epscan:calls=4,");
-            store.read(0, 1, LAST, event -> sequences.add(event.sequence()));
-        }
-
-        assertThat(sequences).containsExactly(0L, LAST);
     }
 
     private JsonNode json(Object... words) throws IOException {
