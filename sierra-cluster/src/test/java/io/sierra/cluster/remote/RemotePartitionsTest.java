@@ -610,23 +610,28 @@ final class RemotePartitionsTest {
     }
 
     @Test
-    void scanOfManyExpiredEvents_takesSeveralRequests_andPausesOnlyWithABudget() throws IOException {
+    void scanOfManyExpiredEvents_takesSeveralRequests_andPausesOnlyWithABudget()
+            throws IOException {
         long end = appendExpiredEvents(25_000);
         ScanRange rest = ScanRange.ascending(EVENTS, end - 1);
         List<Long> sequences = new ArrayList<>();
         EventVisitor visitor = event -> sequences.add(event.partitionSequence());
 
-        assertThat(reader().scanPartition(partitionId, rest, 5, end, visitor)).isEqualTo(ScanRange.NO_MORE);
+        assertThat(reader().scanPartition(partitionId, rest, 5, end, visitor))
+                .isEqualTo(ScanRange.NO_MORE);
         assertThat(sent).hasSize(3);
         ScanRange back = new ScanRange(0, end - 2, /* isBackwards= */ true);
         var _ = reader().scanPartition(partitionId, back, 1, end, visitor);
         assertThat(sequences).containsExactly(end - 1, EVENTS - 1L);
 
         EventReader batching = reader().batching();
-        batching.prefetch(Stream.of(PartitionScan.of(partitionId, EVENTS, end)), 10, IndexQuery.ALL);
+        batching.prefetch(
+                Stream.of(PartitionScan.of(partitionId, EVENTS, end)), 10, IndexQuery.ALL);
         for (EventReader each : List.of(reader(), batching)) {
             SkipBudget skips = new SkipBudget();
-            assertThat(each.scanPartition(partitionId, rest, 5, end, new PausingVisitor(visitor, skips)))
+            assertThat(
+                            each.scanPartition(
+                                    partitionId, rest, 5, end, new PausingVisitor(visitor, skips)))
                     .isEqualTo(EVENTS + SkipBudget.SLICE_STEPS);
             assertThat(skips.isSpent()).isTrue();
         }
@@ -636,14 +641,16 @@ final class RemotePartitionsTest {
     void findLoss_omitsTheLastVersions_unlessTheNodeIsOlder() throws IOException {
         long end = appendExpiredEvents(1_000);
 
-        assertThat(reader().findLoss(partitionId, 0, end)).isEqualTo(new ExpiredRange(end, ExpiredRange.NONE, List.of()));
+        assertThat(reader().findLoss(partitionId, 0, end))
+                .isEqualTo(new ExpiredRange(end, ExpiredRange.NONE, List.of()));
         ignoreLimits = true;
         assertThat(reader().findLoss(partitionId, 0, end).lastVersions()).hasSize(1);
     }
 
     @Test
     void filterThatEveryEventPasses_fillsAPageFromSeveralResponses() throws IOException {
-        ScanRange all = ScanRange.ascending(0, EVENTS).selecting(new EventSelection(0, Long.MAX_VALUE));
+        ScanRange all =
+                ScanRange.ascending(0, EVENTS).selecting(new EventSelection(0, Long.MAX_VALUE));
 
         assertThat(reader().scanPartition(partitionId, all, 300, EVENTS, _ -> true)).isEqualTo(300);
     }
@@ -652,7 +659,14 @@ final class RemotePartitionsTest {
     private long appendExpiredEvents(int count) throws IOException {
         EventStore full = stores.getLast();
         NewEvent event =
-                new NewEvent(StreamId.of("old"), new byte[] {'E'}, null, new ExpectedVersion.Any(), NewEvent.NOW, new byte[0], new byte[0]);
+                new NewEvent(
+                        StreamId.of("old"),
+                        new byte[] {'E'},
+                        null,
+                        new ExpectedVersion.Any(),
+                        NewEvent.NOW,
+                        new byte[0],
+                        new byte[0]);
         for (int i = 0; i < count / 1_000; i++) {
             full.append(STREAM.defaultPartitionKey(), Collections.nCopies(1_000, event));
         }

@@ -9,7 +9,10 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.FirstEvent;
+import io.sierra.storage.read.internal.PartitionScan;
+import io.sierra.storage.selection.internal.IndexQuery;
 import java.io.IOException;
+import java.util.stream.IntStream;
 
 /**
  * The fields of an event that determine its place in a feed.
@@ -74,6 +77,17 @@ record EventHeader(
         return FirstEvent.inPartition(
                         reader, partitionId, previous, position, event -> of(event).hash())
                 .orElse(EventHash.UNKNOWN);
+    }
+
+    /** Announces {@link #hashBefore} for some partitions, given the positions by partition id. */
+    static void prefetchHashes(EventReader reader, long[] positions, IntStream partitionIds)
+            throws IOException {
+        reader.prefetch(
+                partitionIds
+                        .filter(id -> positions[id] > 0)
+                        .mapToObj(id -> PartitionScan.of(id, positions[id] - 1, positions[id])),
+                /* events= */ 0,
+                IndexQuery.ALL);
     }
 
     int hash() {

@@ -88,9 +88,7 @@ final class FeedMerger {
             token.hashes()[partitionId] = last.hash();
         });
         if (endsInGaps) {
-            for (PartitionCursor cursor : heads) {
-                cursor.passGaps(token); // or the next page would spend its budget on the same gaps
-            }
+            passGaps(token);
         }
         return new FeedPage(events, token, heads.isEmpty(), gaps.skipsExpired());
     }
@@ -116,6 +114,21 @@ final class FeedMerger {
             }
         }
         return true;
+    }
+
+    /** Moves a token past the gaps that were read, so that the next page gets further. */
+    private void passGaps(FeedToken token) throws IOException {
+        List<Integer> moved = new ArrayList<>();
+        for (PartitionCursor cursor : heads) {
+            if (cursor.passGaps()) {
+                token.next()[cursor.partitionId()] = cursor.position();
+                moved.add(cursor.partitionId());
+            }
+        }
+        EventHeader.prefetchHashes(reader, token.next(), moved.stream().mapToInt(id -> id));
+        for (int id : moved) {
+            token.hashes()[id] = EventHeader.hashBefore(reader, id, token.next()[id]);
+        }
     }
 
     /** Accounts for the events that begin the page. */

@@ -77,7 +77,8 @@ final class FeedStart {
         if (ahead.length > 0) {
             return catchUp(ahead, reader, mayWait, resume);
         }
-        prefetchHashes(reader, unresolved().filter(this::needsVerification));
+        EventHeader.prefetchHashes(
+                reader, token.next(), unresolved().filter(this::needsVerification));
         for (; resolved < token.partitionCount(); resolved++) {
             verifyHash(reader, resolved);
         }
@@ -131,16 +132,6 @@ final class FeedStart {
         return IntStream.range(resolved, token.partitionCount());
     }
 
-    private void prefetchHashes(EventReader reader, IntStream partitionIds) throws IOException {
-        long[] next = token.next();
-        reader.prefetch(
-                partitionIds
-                        .filter(id -> next[id] > 0)
-                        .mapToObj(id -> PartitionScan.of(id, next[id] - 1, next[id])),
-                /* events= */ 0,
-                IndexQuery.ALL);
-    }
-
     private boolean needsVerification(int partitionId) {
         return token.hashes()[partitionId] != EventHash.UNKNOWN
                 && !session.isVerified(token, partitionId);
@@ -185,7 +176,7 @@ final class FeedStart {
             token.next()[resolved] = position;
             searchFrom = 0;
         }
-        prefetchHashes(reader, IntStream.range(0, ends.length));
+        EventHeader.prefetchHashes(reader, token.next(), IntStream.range(0, ends.length));
         for (int id = 0; id < ends.length; id++) {
             token.hashes()[id] = EventHeader.hashBefore(reader, id, token.next()[id]);
         }

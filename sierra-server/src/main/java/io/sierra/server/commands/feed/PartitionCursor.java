@@ -2,8 +2,6 @@ package io.sierra.server.commands.feed;
 
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.internal.EventHash;
-import io.sierra.protocol.internal.FeedToken;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
@@ -183,22 +181,22 @@ final class PartitionCursor implements SelectiveVisitor {
     }
 
     /**
-     * Moves a page's token past the gaps that the cursor has read before its next event. Ends the
-     * use of the cursor.
+     * Passes the gaps that the cursor has read before its next event, and returns false if there
+     * are none. Ends the use of the cursor.
      */
-    void passGaps(FeedToken token) throws IOException {
+    boolean passGaps() throws IOException {
         Step head = buffer.peek();
         PageGaps.Range found = head == null ? gaps : head.gaps();
         if (found == null && !isPaused) {
-            return;
+            return false;
         }
-        long next = head == null ? unread : head.header().sequence();
         pageGaps.onPassed(partitionId, found, head == null ? hasSkipped : head.followsSkip());
-        token.next()[partitionId] = next;
-        token.hashes()[partitionId] =
-                found != null && found.end() == next
-                        ? EventHash.UNKNOWN
-                        : EventHeader.hashBefore(reader, partitionId, next);
+        position = head == null ? unread : head.header().sequence();
+        return true;
+    }
+
+    long position() {
+        return position;
     }
 
     /** After this cursor's page, reads the events that the next page will probably need. */

@@ -39,12 +39,19 @@ final class RemoteStoreTest {
     }
 
     @Test
-    void backupAndExport_passManyExpiredEventsInSeveralRequests(@TempDir Path directory) throws IOException {
+    void backupAndExport_passManyExpiredEventsInSeveralRequests(@TempDir Path directory)
+            throws IOException {
         int expired = 25_000;
-        StoreOptions options = StoreOptions.defaults().withPartitioning(1, 1).withSegmentSizeBytes(16 << 20);
+        StoreOptions options =
+                StoreOptions.defaults().withPartitioning(1, 1).withSegmentSizeBytes(16 << 20);
         try (RealServer server = RealServer.with(options, directory.resolve("store"));
-                ReconnectingClient link = new ReconnectingClient(addressOf(server), Duration.ofSeconds(30))) {
-            List<Object> batch = new ArrayList<>(List.of("EMAPPEND", StreamId.of("old").defaultPartitionKey().toString()));
+                ReconnectingClient link =
+                        new ReconnectingClient(addressOf(server), Duration.ofSeconds(30))) {
+            List<Object> batch =
+                    new ArrayList<>(
+                            List.of(
+                                    "EMAPPEND",
+                                    StreamId.of("old").defaultPartitionKey().toString()));
             Collections.nCopies(500, List.of("old", "E")).forEach(batch::addAll);
             link.callAll(Collections.nCopies(expired / 500, batch));
             link.call(List.of("EAPPEND", "kept", "Survivor"));
@@ -53,15 +60,24 @@ final class RemoteStoreTest {
 
             try (RemoteStore store = new RemoteStore(addressOf(server))) {
                 store.read(0, 0, expired + 1, event -> sequences.add(event.sequence()));
-                assertThat(link.call(List.of("INFO", "commandstats")).toString()).contains("cmdstat_epscan:calls=3,");
+                assertThat(link.call(List.of("INFO", "commandstats")).toString())
+                        .contains("cmdstat_epscan:calls=3,");
                 store.read(0, 0, expired, event -> sequences.add(event.sequence()));
             }
             assertThat(sequences).containsExactly((long) expired);
 
             link.call(List.of("CONFIG", "RESETSTAT"));
-            CommandLineResult export = CommandLineResult.of(directory, "export", "--address=127.0.0.1:" + server.address().getPort());
-            assertThat(export.out()).containsOnlyOnce("Survivor");
-            assertThat(link.call(List.of("INFO", "commandstats")).toString()).containsPattern("cmdstat_epscan:calls=[3-9],");
+            Path file = directory.resolve("export.jsonl");
+            CommandLineResult export =
+                    CommandLineResult.of(
+                            directory,
+                            "export",
+                            "--output=" + file,
+                            "--address=127.0.0.1:" + server.address().getPort());
+            assertThat(export.exitCode()).isZero();
+            assertThat(file).content().containsOnlyOnce("Survivor");
+            assertThat(link.call(List.of("INFO", "commandstats")).toString())
+                    .containsPattern("cmdstat_epscan:calls=[3-9],");
         }
     }
 

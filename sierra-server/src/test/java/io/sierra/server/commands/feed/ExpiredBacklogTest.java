@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.feed.FeedClient.Page;
 import io.sierra.server.testing.RealServer;
+import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -98,7 +99,17 @@ final class ExpiredBacklogTest {
         do {
             pages.add(
                     FeedClient.pageOf(
-                            client.call("EFEED", "GROUP", "g", "a", "ACK", token, "STREAMPREFIX", "kept-", "FORMAT", "JSON")));
+                            client.call(
+                                    "EFEED",
+                                    "GROUP",
+                                    "g",
+                                    "a",
+                                    "ACK",
+                                    token,
+                                    "STREAMPREFIX",
+                                    "kept-",
+                                    "FORMAT",
+                                    "JSON")));
             token = pages.getLast().token();
         } while (!pages.getLast().isCaughtUp());
 
@@ -112,8 +123,10 @@ final class ExpiredBacklogTest {
 
         assertThat(first.findValuesAsText("event_name")).containsExactly("First");
         assertThat(first.get("has_more").booleanValue()).isTrue();
-        assertThat(json("EPSCAN", 0, 1, LAST).findValuesAsText("event_name")).containsExactly("Last");
-        assertThat(json("EPSCAN", 0, EXPIRED, "-", "REV").findValuesAsText("event_name")).containsExactly("First");
+        assertThat(json("EPSCAN", 0, 1, LAST).findValuesAsText("event_name"))
+                .containsExactly("Last");
+        assertThat(json("EPSCAN", 0, EXPIRED, "-", "REV").findValuesAsText("event_name"))
+                .containsExactly("First");
         assertThat(json("EPSCAN", 0, 1, EXPIRED).get("has_more").booleanValue()).isFalse();
     }
 
@@ -136,9 +149,14 @@ final class ExpiredBacklogTest {
     void subscription_deliversTheEventsOnBothSides() throws IOException {
         client.run("EPSUB", 0, "FROM", 0);
 
-        for (String name : List.of("First", "Last", "StreamTrimmed")) {
-            assertThat(client.receive().elements().getLast().get("event_name").text()).isEqualTo(name);
+        List<String> names = new ArrayList<>();
+        while (names.size() < 3) {
+            List<RespReply> push = client.receive().elements();
+            if (push.getFirst().text().equals("message")) {
+                names.add(push.getLast().get("event_name").text());
+            }
         }
+        assertThat(names).containsExactly("First", "Last", "StreamTrimmed");
     }
 
     private JsonNode json(Object... words) throws IOException {

@@ -48,7 +48,9 @@ final class FilterPushdown {
             untilDeadline.addAll(ifAccepted(names(SystemStreamKind.DEADLINE.eventNames())));
         }
         if (isOfPartitions && always.isEmpty()) {
-            always.addAll(ifAccepted(BoundedScan.OPTION));
+            // A server that accepts names accepts times too.
+            always.addAll(
+                    untilDeadline.isEmpty() ? ifAccepted(BoundedScan.OPTION) : BoundedScan.OPTION);
         }
         ExportScanSpec.Filters filters = new ExportScanSpec.Filters(always, untilDeadline);
         return scans.stream().map(scan -> scan.with(filters)).toList();
