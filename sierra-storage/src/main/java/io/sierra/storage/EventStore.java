@@ -33,7 +33,6 @@ import io.sierra.storage.index.WritePace;
 import io.sierra.storage.internal.BulkWriteGate;
 import io.sierra.storage.internal.CompressionStatus;
 import io.sierra.storage.internal.HealingStatus;
-import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.internal.ReadCacheBudget;
 import io.sierra.storage.internal.SnapshotStreamNaming;
 import io.sierra.storage.internal.TombstoneBudget;
@@ -377,7 +376,8 @@ public final class EventStore implements AutoCloseable {
                         .indexes()
                         .within(options.indexBytes(), count, options.segmentSizeBytes());
         TombstoneBudget tombstones =
-                new TombstoneBudget(count, Share.TOMBSTONES.bytes(), readCacheBudget::displace);
+                new TombstoneBudget(
+                        count, TombstoneBudget.bytesOfHeap(), readCacheBudget::displace);
         if (device.exists(MissingBucketDevice.DIRECTORY)) {
             BucketSwap.deleteTree(device, MissingBucketDevice.DIRECTORY);
         }

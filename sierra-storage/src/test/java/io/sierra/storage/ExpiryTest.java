@@ -239,7 +239,7 @@ final class ExpiryTest {
         nowMillis += 2 * HOUR;
 
         try (EventStore store = open()) {
-            assertThat(store.eraseStatus(null).waiting()).isEqualTo(1_000 + 1);
+            assertThat(store.eraseStatus(null).waiting()).isEqualTo(1);
             assertThat(versions(store, SENSOR)).containsExactly(tombstones + 1L);
             compactAll(store);
             assertThat(versions(store, SENSOR)).containsExactly(tombstones + 1L);

@@ -6,7 +6,9 @@ import static io.sierra.storage.ReplicaHistory.replicaAfter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.healing.internal.StoreSurvey;
 import io.sierra.storage.index.IndexFiles;
+import io.sierra.storage.internal.SequenceSet;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.repair.RepairPlanner;
@@ -20,6 +22,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -109,6 +112,36 @@ final class ReplicaLossRepairTest {
 
         assertThat(eventsAfter(disk, "")).isEqualTo("a");
         assertThat(eventsAfter(disk, "bcde.")).isEqualTo("abcde");
+    }
+
+    @Test
+    void searchForGaps_readsASealedSegmentAgainOnlyIfItWasReplaced() throws IOException {
+        MemoryDevice disk = replicaAfter("a.bcde.|");
+        disk.create("gap-0").close();
+        assertThat(searchGaps(disk)).isEqualTo(new GapSearch(1, Map.of()));
+        assertThat(searchGaps(disk)).isEqualTo(new GapSearch(0, Map.of()));
+
+        corruptAndRepair(disk, "-B");
+
+        Map<Integer, SequenceSet> gaps = Map.of(0, SequenceSet.of(2, 3));
+        assertThat(searchGaps(disk).gaps).isEqualTo(gaps);
+        assertThat(searchGaps(disk)).isEqualTo(new GapSearch(0, gaps));
+        assertThat(disk.flipBits("buckets/00000/gaps.txt", 3, 1)).isTrue();
+        assertThat(searchGaps(disk)).isEqualTo(new GapSearch(1, gaps));
+    }
+
+    private record GapSearch(int segmentsRead, Map<Integer, SequenceSet> gaps) {}
+
+    private static GapSearch searchGaps(MemoryDevice disk) throws IOException {
+        try (EventStore store = EventStore.openReplica(disk, DeletionFixture.OPTIONS)) {
+            StoreSurvey survey = new StoreSurvey(store.buckets());
+            for (int segmentsRead = 0; ; segmentsRead++) {
+                Map<Integer, SequenceSet> gaps = survey.findGaps();
+                if (gaps != null) {
+                    return new GapSearch(segmentsRead, gaps);
+                }
+            }
+        }
     }
 
     /** Corrupts everything between two entries, given by their positions in the first segment. */

@@ -400,6 +400,9 @@ final class StoreBackedLog implements ReplicaLog {
 
     @Override
     public boolean admitsHistory(List<Entry> entries, boolean isUrgent) {
+        if (!isUrgent && store.isMakingRoomForTombstones()) {
+            return false;
+        }
         long indexes = 0;
         long lengthBytes = 0;
         for (Entry entry : entries) {

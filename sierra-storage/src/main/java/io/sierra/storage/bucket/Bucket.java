@@ -5,7 +5,6 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Counter;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.deadline.internal.DeadlineScheduler;
-import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.internal.BackPressureCounts;
@@ -473,13 +472,7 @@ public final class Bucket implements AutoCloseable {
                 log.succeed(previous);
             }
             BucketStore store = after.open(_ -> {}, backPressure, deadlines);
-            for (Erasure tombstone : store().compactor().waiting().all()) {
-                // Recovery cannot find a tombstone that came from another replica's log.
-                if (tombstone.number() >= PendingTombstones.AHEAD_OF_LOG
-                        && !changed.contains(tombstone.partitionId())) {
-                    store.compactor().onConfirmed(tombstone);
-                }
-            }
+            store().compactor().handOverTo(store.compactor(), changed);
             notes = after.notes();
             recovered = after;
             state = new Open(store);
@@ -506,7 +499,9 @@ public final class Bucket implements AutoCloseable {
             removal.close();
         }
         if (state instanceof Open(BucketStore store)) {
-            store.close();
+            try (ExcessTombstones _ = store.compactor().waiting().excess()) {
+                store.close();
+            }
         } else if (recovered != null) {
             recovered.close();
         }

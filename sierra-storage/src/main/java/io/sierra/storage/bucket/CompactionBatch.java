@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /** Tombstones that are compacted together, and the progress of that work. Not thread-safe. */
 final class CompactionBatch {
@@ -29,6 +30,7 @@ final class CompactionBatch {
     /**
      * Finds the segments that the tombstones affect.
      *
+     * @param isApplied selects tombstones that need only the removal of obsolete entries
      * @param examinedSegments see {@link EraseNotes#examinedSegments}
      */
     CompactionBatch(
@@ -36,6 +38,7 @@ final class CompactionBatch {
             BucketFiles files,
             BucketIndex index,
             TombstoneLookup lookups,
+            Predicate<Erasure> isApplied,
             int examinedSegments)
             throws IOException {
         boolean isReplicated = files.features().has(Features.REPLICAS);
@@ -45,7 +48,9 @@ final class CompactionBatch {
         this.examinedEnd = examinedSegments;
         for (Erasure tombstone : tombstones) {
             erasures.add(tombstone);
-            lookups.addSegmentsOf(tombstone, segments, blockedFinder);
+            if (!isApplied.test(tombstone)) {
+                lookups.addSegmentsOf(tombstone, segments, blockedFinder);
+            }
             while (isReplicated && examinedEnd <= tombstone.segmentNumber()) {
                 segments.add(examinedEnd++);
             }

@@ -113,12 +113,20 @@ public final class EraseNotes {
         }
     }
 
-    /** Records, for each partition id, the number up to which all tombstones are applied. */
-    void onApplied(Map<Integer, Long> numbers) {
+    /**
+     * Records, for each partition id, the number below which all tombstones are applied. Returns
+     * false if that was known already.
+     */
+    boolean onApplied(Map<Integer, Long> ends) {
         Progress now = progress;
         Map<Integer, Long> carriedOut = new TreeMap<>(now.carriedOut);
-        numbers.forEach((partitionId, last) -> carriedOut.merge(partitionId, last + 1, Math::max));
+        ends.forEach((partitionId, end) -> {
+            if (end > next(partitionId)) {
+                carriedOut.put(partitionId, end);
+            }
+        });
         progress = new Progress(carriedOut, now.examinedSegments);
+        return !carriedOut.equals(now.carriedOut);
     }
 
     /** Returns the number of leading segments that are known to hold no obsolete entries. */

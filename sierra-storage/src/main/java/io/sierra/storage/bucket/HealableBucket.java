@@ -3,7 +3,6 @@ package io.sierra.storage.bucket;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.bucket.internal.RollPolicy;
 import io.sierra.storage.catalogue.Catalogue;
-import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.internal.DurableEnd;
@@ -117,12 +116,9 @@ public final class HealableBucket {
 
     /** Returns the number below which compaction has completed all of a partition's tombstones. */
     public long firstUncompactedTombstone(int partitionId) {
-
-        long end = endOfCompactedTombstones(partitionId);
-        return store.compactor().waiting().all().stream()
-                .filter(tombstone -> tombstone.partitionId() == partitionId)
-                .mapToLong(Erasure::number)
-                .reduce(end, Math::min);
+        return Math.min(
+                endOfCompactedTombstones(partitionId),
+                store.compactor().waiting().firstPendingNumber(partitionId));
     }
 
     /** See {@link TombstoneLookup#isLastVersion}. */

@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,9 +26,12 @@ import org.jspecify.annotations.Nullable;
  * <p>A batch includes all erasures, even those not yet due, so that each segment is rewritten only
  * once. An expiry waits for the whole delay, because compaction ends the deduplication of its event
  * ids. Expiries start at most one batch per delay, unless they are many or the disk is full.
+ *
+ * <p>A batch takes only tombstones from the heap. While the heap is full, new tombstones queue up
+ * in {@link ExcessTombstones}, and applied tombstones spend their grace period there.
  */
 final class PendingTombstones {
-    /** Maximum number of pending tombstones of one bucket, however large the heap is. */
+    /** Maximum number of one bucket's tombstones in the heap, however large the heap is. */
     private static final int MAX_PENDING = 100_000;
 
     /** Allowed regardless of the budget, so that a stuck bucket cannot block all others. */
@@ -47,7 +50,7 @@ final class PendingTombstones {
     private static final int EXEMPTION_BYTES = 150;
 
     /** How long an applied tombstone stays in effect, for readers that still use the old file. */
-    private static final long READER_GRACE_MILLIS = 60_000;
+    static final long READER_GRACE_MILLIS = 60_000;
 
     /** Delay before tombstones that corruption has blocked are retried. */
     private static final long RETRY_MILLIS = TimeUnit.MINUTES.toMillis(10);
@@ -59,10 +62,10 @@ final class PendingTombstones {
     private static final int MANY_EXPIRIES = 10_000;
 
     /**
-     * Number of tombstones that startup loads without checking whether they are already applied.
-     * The tombstones of a compaction that a crash interrupted are among the first loaded.
+     * A bucket may use this part of an equal share of the budget even if other buckets have used up
+     * the budget, so that its batches stay worthwhile.
      */
-    private static final int MAX_UNCHECKED = 1_000;
+    private static final int GUARANTEED_SHARE_DIVISOR = 4;
 
     /** Minimum duration after which a compaction batch counts as late. */
     private static final long MIN_BATCH_MILLIS = 60_000;
@@ -76,6 +79,7 @@ final class PendingTombstones {
     private final Erasures hidden;
 
     private final Erasures confirmed;
+    private final ExcessTombstones excess;
     private final long delayMillis;
     private final TombstoneBudget budget;
     private final int bucketId;
@@ -84,13 +88,13 @@ final class PendingTombstones {
     private long heldBytes;
 
     /** Tombstones that compaction has not applied, keyed by partition and number. */
-    private final Map<Long, PendingEntry> waiting = new LinkedHashMap<>();
+    private final Map<Long, PendingTombstone> waiting = new LinkedHashMap<>();
 
     /** The reason for each pending tombstone that corruption blocks. */
     private final Map<Long, String> blockReasons = new HashMap<>();
 
     /** Pending tombstones that are known to be durable. The next batch is chosen from this list. */
-    private List<PendingEntry> durable = List.of();
+    private List<PendingTombstone> durable = List.of();
 
     /** Applied tombstones that are still in effect for readers, oldest first. */
     private final Queue<AppliedEntry> done = new ArrayDeque<>();
@@ -98,8 +102,11 @@ final class PendingTombstones {
     /** When each tombstone in {@link #done} was last applied, keyed by partition and number. */
     private final Map<Long, Long> doneMillis = new HashMap<>();
 
-    /** By partition, the exclusive end of the numbers of the tombstones applied since startup. */
+    /** By partition, the exclusive end of the numbers applied, or proven applied, since startup. */
     private final Map<Integer, Long> appliedEnds = new ConcurrentHashMap<>();
+
+    /** By partition, the number of tombstones in the local log. */
+    private final Map<Integer, Long> logEnds = new HashMap<>();
 
     private boolean isInBatch;
 
@@ -112,13 +119,16 @@ final class PendingTombstones {
     private long retryMillis = Long.MIN_VALUE;
     private long lastExpiryMillis;
 
-    private record PendingEntry(Erasure tombstone, long dueMillis) {}
+    /** True if tombstones have come from {@link #excess} since the last batch began. */
+    private boolean hasLoadedExcess;
 
     private record AppliedEntry(Erasure tombstone, long millis) {}
 
+    /** Creates an empty tracker, which adds {@code excess} to both sets. */
     PendingTombstones(
             Erasures hidden,
             Erasures confirmed,
+            ExcessTombstones excess,
             long delayMillis,
             TombstoneBudget budget,
             int bucketId) {
@@ -126,23 +136,74 @@ final class PendingTombstones {
         this.bucketId = bucketId;
         this.hidden = hidden;
         this.confirmed = confirmed;
+        this.excess = excess;
         this.delayMillis = delayMillis;
+        hidden.include(excess);
+        confirmed.include(excess);
+        budget.set(bucketId, 0); // a reopened bucket starts afresh
     }
 
     /**
      * Adds a committed tombstone, which hides its events immediately. An applied tombstone becomes
      * pending again, because its events may have arrived later if the partition was moved.
+     *
+     * @param sequence see {@link PendingTombstone#sequence}
      */
-    synchronized void add(Erasure tombstone, long nowMillis) {
+    synchronized void add(Erasure tombstone, long sequence, long nowMillis) {
+        // The tombstone's timestamp may come from a clock that was years ahead.
+        long sinceMillis =
+                Math.min(TimeUnit.NANOSECONDS.toMillis(tombstone.timeNanos()), nowMillis);
+        PendingTombstone pending =
+                new PendingTombstone(tombstone, sequence, sinceMillis + delayMillis);
+        if (sequence != PendingTombstone.NO_SEQUENCE) {
+            onInLog(tombstone.partitionId(), tombstone.number() + 1);
+        }
+        if (!hasExcess() && hasRoomInHeap()) {
+            addToHeap(pending);
+        } else {
+            excess.add(pending, nowMillis);
+            hidden.onOverflow(tombstone);
+            confirmed.onOverflow(tombstone);
+        }
+    }
+
+    /** Records that a partition's local log has this many tombstones. */
+    synchronized void onInLog(int partitionId, long count) {
+        logEnds.put(partitionId, count);
+    }
+
+    private void addToHeap(PendingTombstone pending) {
+        Erasure tombstone = pending.tombstone();
+        if (pending.sequence() != PendingTombstone.NO_SEQUENCE) {
+            hidden.notePosition(tombstone, pending.sequence());
+        }
         hidden.add(tombstone);
         if (confirmed.add(tombstone)) {
             hold(bytesOf(tombstone));
         }
-        // The tombstone's timestamp may come from a clock that was years ahead.
-        long sinceMillis =
-                Math.min(TimeUnit.NANOSECONDS.toMillis(tombstone.timeNanos()), nowMillis);
-        waiting.putIfAbsent(
-                keyOf(tombstone), new PendingEntry(tombstone, sinceMillis + delayMillis));
+        waiting.putIfAbsent(keyOf(tombstone), pending);
+    }
+
+    private boolean hasRoomInHeap() {
+        return confirmed.count() < MAX_PENDING
+                && (heldBytes <= budget.bytesPerBucket() / GUARANTEED_SHARE_DIVISOR
+                        || !budget.hasReached(100));
+    }
+
+    /** Returns true if tombstones wait on disk for room in the heap. */
+    boolean hasExcess() {
+        return excess.queued() > 0;
+    }
+
+    ExcessTombstones excess() {
+        return excess;
+    }
+
+    /** Records that the files hold nothing that a tombstone covers. */
+    void noteApplied(Erasure tombstone) {
+        if (tombstone.number() < AHEAD_OF_LOG) {
+            appliedEnds.merge(tombstone.partitionId(), tombstone.number() + 1, Math::max);
+        }
     }
 
     private void hold(long moreBytes) {
@@ -173,11 +234,6 @@ final class PendingTombstones {
         return confirmed.isEmpty();
     }
 
-    /** Returns true if startup has loaded so many tombstones that it should skip applied ones. */
-    boolean shouldCheckFilesAtStartup() {
-        return confirmed.count() >= MAX_UNCHECKED;
-    }
-
     boolean hasExpiries() {
         return confirmed.hasExpiries();
     }
@@ -194,7 +250,7 @@ final class PendingTombstones {
 
     /** Returns true if this percentage of the bucket's limit or of the store's budget is used. */
     private boolean hasReached(int percent) {
-        int count = confirmed.count();
+        int count = confirmed.count() + excess.queued();
         return count >= MAX_PENDING / 100 * percent
                 || (count >= MIN_PENDING / 100 * percent && budget.hasReached(percent));
     }
@@ -212,16 +268,26 @@ final class PendingTombstones {
         int expiriesNeeded =
                 isUrgent || Math.abs(nowMillis - lastExpiryMillis) >= intervalMillis
                         ? 1
-                        : MANY_EXPIRIES;
-        for (PendingEntry next : waiting.values()) {
-            if ((isUrgent || next.dueMillis <= nowMillis)
+                        : manyExpiries();
+        for (PendingTombstone next : waiting.values()) {
+            if ((isUrgent || next.dueMillis() <= nowMillis)
                     && (nowMillis >= retryMillis
-                            || !blockReasons.containsKey(keyOf(next.tombstone)))
-                    && (next.tombstone.expiry() == null || --expiriesNeeded == 0)) {
+                            || !blockReasons.containsKey(keyOf(next.tombstone())))
+                    && (next.tombstone().expiry() == null || --expiriesNeeded == 0)) {
                 return true;
             }
         }
         return false;
+    }
+
+    /** A heap that is too small for all tombstones needs a batch once half of it is due. */
+    private int manyExpiries() {
+        return isCatchingUp() ? Math.clamp(waiting.size() / 2, 1, MANY_EXPIRIES) : MANY_EXPIRIES;
+    }
+
+    /** Returns true if the next batch is part of working off tombstones that exceeded the heap. */
+    synchronized boolean isCatchingUp() {
+        return hasLoadedExcess || hasExcess();
     }
 
     /**
@@ -233,9 +299,9 @@ final class PendingTombstones {
                 && nowMillis - lastExpiryMillis > Math.max(delayMillis, MIN_BATCH_MILLIS)
                 && waiting.values().stream()
                         .anyMatch(next ->
-                                next.tombstone.expiry() != null
-                                        && lastExpiryMillis < next.dueMillis
-                                        && next.dueMillis <= nowMillis);
+                                next.tombstone().expiry() != null
+                                        && lastExpiryMillis < next.dueMillis()
+                                        && next.dueMillis() <= nowMillis);
     }
 
     /** Marks all pending tombstones as durable, and so as eligible for the next batch. */
@@ -255,11 +321,11 @@ final class PendingTombstones {
                 durable.stream()
                         .filter(next ->
                                 isUrgent
-                                        || next.tombstone.expiry() == null
-                                        || next.dueMillis <= nowMillis)
+                                        || next.tombstone().expiry() == null
+                                        || next.dueMillis() <= nowMillis)
                         .toList();
         isSelected = !durable.isEmpty();
-        return durable.stream().map(PendingEntry::tombstone).toList();
+        return durable.stream().map(PendingTombstone::tombstone).toList();
     }
 
     /** Starts no batch until the condition holds. Returns false while a batch is still running. */
@@ -268,8 +334,13 @@ final class PendingTombstones {
         return !isSelected;
     }
 
+    synchronized boolean isInBatch() {
+        return isInBatch;
+    }
+
     synchronized void onBegin(boolean hasExpiries, long nowMillis) {
         isInBatch = true;
+        hasLoadedExcess = false;
         durable = List.of();
         if (hasExpiries) {
             lastExpiryMillis = nowMillis;
@@ -277,25 +348,45 @@ final class PendingTombstones {
     }
 
     /**
-     * Returns, by partition, the highest tombstone number up to which all are applied once this
-     * batch is. {@link EraseNotes} stores only that number, so startup reapplies later tombstones.
+     * Returns, by partition, the number below which all tombstones are applied once the given
+     * tombstones are. {@link EraseNotes} stores only that number, so startup loads later
+     * tombstones.
      */
-    Map<Integer, Long> lastNumbersAfter(List<Erasure> carriedOut) {
-        Set<Long> ended =
-                carriedOut.stream().map(PendingTombstones::keyOf).collect(Collectors.toSet());
-        Set<Integer> stopped = new HashSet<>();
-        Map<Integer, Long> numbers = new HashMap<>();
-        for (Erasure tombstone : all()) {
-            if (tombstone.number() >= AHEAD_OF_LOG) {
-                continue;
-            }
-            if (!ended.contains(keyOf(tombstone))) {
-                stopped.add(tombstone.partitionId());
-            } else if (!stopped.contains(tombstone.partitionId())) {
-                numbers.merge(tombstone.partitionId(), tombstone.number(), Math::max);
+    synchronized Map<Integer, Long> appliedEndsAfter(List<Erasure> carriedOut) {
+        Map<Integer, Long> ends = new HashMap<>(appliedEnds);
+        Set<Long> ended = new HashSet<>();
+        for (Erasure tombstone : carriedOut) {
+            ended.add(keyOf(tombstone));
+            if (tombstone.number() < AHEAD_OF_LOG) {
+                ends.merge(tombstone.partitionId(), tombstone.number() + 1, Math::max);
             }
         }
-        return numbers;
+        for (PendingTombstone pending : waiting.values()) {
+            Erasure tombstone = pending.tombstone();
+            if (!ended.contains(keyOf(tombstone))) {
+                ends.computeIfPresent(
+                        tombstone.partitionId(), (_, end) -> Math.min(end, tombstone.number()));
+            }
+        }
+        ends.replaceAll((id, end) -> Math.min(end, excess.firstQueuedNumber(id)));
+        // Startup distrusts a number beyond the log, which a former replica's tombstones have.
+        ends.replaceAll((id, end) -> Math.min(end, logEnds.getOrDefault(id, 0L)));
+        return ends;
+    }
+
+    /** Returns a lower bound for the numbers of a partition's pending tombstones. */
+    synchronized long firstPendingNumber(int partitionId) {
+        return all().stream()
+                .filter(tombstone -> tombstone.partitionId() == partitionId)
+                .mapToLong(Erasure::number)
+                .reduce(excess.firstQueuedNumber(partitionId), Math::min);
+    }
+
+    /** Returns the time of the oldest pending tombstone, or {@link Long#MAX_VALUE}. */
+    synchronized long oldestNanos() {
+        return all().stream()
+                .mapToLong(Erasure::timeNanos)
+                .reduce(excess.oldestQueuedNanos(), Math::min);
     }
 
     /** Returns the number after the partition's highest tombstone applied since startup, or 0. */
@@ -308,9 +399,9 @@ final class PendingTombstones {
         return confirmed;
     }
 
-    /** Returns the pending tombstones in commit order. */
+    /** Returns the pending tombstones in the heap, in commit order. */
     synchronized List<Erasure> all() {
-        return waiting.values().stream().map(PendingEntry::tombstone).toList();
+        return waiting.values().stream().map(PendingTombstone::tombstone).toList();
     }
 
     /** Ends a batch, given its applied tombstones, and its blocked tombstones with the reasons. */
@@ -322,9 +413,7 @@ final class PendingTombstones {
         blockReasons.clear();
         blocked.forEach((tombstone, reason) -> blockReasons.put(keyOf(tombstone), reason));
         for (Erasure tombstone : carriedOut) {
-            if (tombstone.number() < AHEAD_OF_LOG) {
-                appliedEnds.merge(tombstone.partitionId(), tombstone.number() + 1, Math::max);
-            }
+            noteApplied(tombstone);
             waiting.remove(keyOf(tombstone));
             done.add(new AppliedEntry(tombstone, nowMillis));
             doneMillis.put(keyOf(tombstone), nowMillis);
@@ -340,28 +429,79 @@ final class PendingTombstones {
         return reason;
     }
 
-    /** Returns true if {@link #removeApplied} has a tombstone to remove. */
-    synchronized boolean isReaderGraceOver(long nowMillis) {
-        AppliedEntry oldest = done.peek();
-        return oldest != null && nowMillis - oldest.millis > READER_GRACE_MILLIS;
+    /** Returns true if {@link #rebalance} has work to do. */
+    synchronized boolean needsRebalancing(long nowMillis) {
+        return canRemoveApplied(nowMillis) || canLoadExcess() || excess.hasObsoleteFile(nowMillis);
     }
 
     /**
-     * Removes applied tombstones after their grace period. Locks per tombstone, so that the bucket
-     * thread is not blocked. Must not be called concurrently.
+     * Removes applied tombstones from the heap, and fills the room from the excess. Locks per
+     * tombstone, so that the bucket thread is not blocked. Must not be called concurrently.
      */
-    void removeApplied(long nowMillis) {
-        while (isReaderGraceOver(nowMillis)) {
-            synchronized (this) {
-                AppliedEntry oldest = done.remove();
-                long key = keyOf(oldest.tombstone);
-                // Keep the tombstone if it has been added again.
-                if (doneMillis.remove(key, oldest.millis) && !waiting.containsKey(key)) {
-                    hidden.remove(oldest.tombstone);
-                    confirmed.remove(oldest.tombstone);
-                    hold(-bytesOf(oldest.tombstone));
-                }
-            }
+    void rebalance(long nowMillis) {
+        boolean hasMore = true;
+        while (hasMore) {
+            hasMore = tryToRemoveApplied(nowMillis) || tryToLoadExcess(nowMillis);
+        }
+        if (excess.hasObsoleteFile(nowMillis)) {
+            excess.deleteObsoleteFiles(nowMillis);
+        }
+    }
+
+    private boolean canRemoveApplied(long nowMillis) {
+        AppliedEntry oldest = done.peek();
+        return oldest != null && (hasExcess() || isReaderGraceOver(oldest, nowMillis));
+    }
+
+    private static boolean isReaderGraceOver(AppliedEntry entry, long nowMillis) {
+        return nowMillis - entry.millis > READER_GRACE_MILLIS;
+    }
+
+    private synchronized boolean tryToRemoveApplied(long nowMillis) {
+        if (!canRemoveApplied(nowMillis)) {
+            return false;
+        }
+        AppliedEntry oldest = done.element();
+        Erasure tombstone = oldest.tombstone;
+        if (!isReaderGraceOver(oldest, nowMillis)) {
+            excess.add(PendingTombstone.applied(tombstone), nowMillis);
+        }
+        done.remove();
+        long key = keyOf(tombstone);
+        // Keep the tombstone if it has been added again.
+        if (doneMillis.remove(key, oldest.millis) && !waiting.containsKey(key)) {
+            hidden.remove(tombstone);
+            confirmed.remove(tombstone);
+            hold(-bytesOf(tombstone));
+        }
+        return true;
+    }
+
+    /** Not during a batch, whose end would take a tombstone that was added again for applied. */
+    private boolean canLoadExcess() {
+        return !isSelected && hasExcess() && hasRoomInHeap();
+    }
+
+    private synchronized boolean tryToLoadExcess(long nowMillis) {
+        if (!canLoadExcess()) {
+            return false;
+        }
+        addToHeap(excess.take(nowMillis));
+        hasLoadedExcess = true;
+        return true;
+    }
+
+    /** Passes on the tombstones that came from another replica's log. Empties the excess. */
+    synchronized void drainAheadOfLog(Consumer<Erasure> receiver, long nowMillis) {
+        Consumer<Erasure> ifAhead =
+                tombstone -> {
+                    if (tombstone.number() >= AHEAD_OF_LOG) {
+                        receiver.accept(tombstone);
+                    }
+                };
+        all().forEach(ifAhead);
+        while (hasExcess()) {
+            ifAhead.accept(excess.take(nowMillis).tombstone());
         }
     }
 }

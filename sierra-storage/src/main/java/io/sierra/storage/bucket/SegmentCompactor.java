@@ -1,29 +1,19 @@
 package io.sierra.storage.bucket;
 
-import static io.sierra.storage.read.internal.EventViews.payloadOf;
-
-import io.sierra.protocol.event.EventSelection;
-import io.sierra.protocol.event.internal.Deadline;
-import io.sierra.protocol.event.internal.ReasonRecord;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.storage.Features;
 import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
-import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.internal.BulkWriteGate;
 import io.sierra.storage.internal.BulkWriteRule.Decision;
-import io.sierra.storage.internal.SnapshotStreamNaming;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.read.BucketReader;
-import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.read.PartitionFailedException;
-import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.SegmentId;
@@ -31,7 +21,7 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,7 +32,6 @@ import java.util.function.IntPredicate;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -91,9 +80,14 @@ final class SegmentCompactor implements AutoCloseable {
     /** Retention pauses at this many pending tombstones once half of the disk reserve is used. */
     private static final int MAX_PENDING_IN_RESERVE = 1_000;
 
+    /** A copy stops waiting for a compaction that has finished no step for this long. */
+    private static final long MAX_STEP_MILLIS = TimeUnit.MINUTES.toMillis(10);
+
     private final int bucketId;
     private final BucketFiles files;
     private final BucketIndex index;
+    private final BucketReader reader;
+    private final IntFunction<@Nullable String> damage;
     private final BucketArchive archive;
     private final Supplier<Catalogue> catalogue;
     private final PendingTombstones waiting;
@@ -128,6 +122,12 @@ final class SegmentCompactor implements AutoCloseable {
     /** Why the open segment cannot be rolled for compaction yet, or null. */
     @Published private volatile @Nullable String rollProblem;
 
+    /** When the current batch began, or last finished a segment. */
+    @Published private volatile long lastStepMillis;
+
+    /** True if the last check found excess tombstones for which compaction is making no room. */
+    @Published private volatile boolean isStalled;
+
     /**
      * Creates a compactor without tombstones.
      *
@@ -137,10 +137,10 @@ final class SegmentCompactor implements AutoCloseable {
     SegmentCompactor(
             BucketContext context,
             BucketIndex index,
+            BucketReader reader,
             BucketArchive archive,
             SegmentCompressor compressor,
             Supplier<Catalogue> catalogue,
-            Erasures hidden,
             Erasures confirmed,
             IntFunction<@Nullable String> damage,
             LongConsumer onCorruptFrame) {
@@ -148,13 +148,17 @@ final class SegmentCompactor implements AutoCloseable {
         this.bucketId = context.bucketId();
         this.files = context.files();
         this.index = index;
+        this.reader = reader;
+        this.damage = damage;
         this.archive = archive;
         this.bulkWrites = context.bulkWrites();
         this.catalogue = catalogue;
         this.waiting =
                 new PendingTombstones(
-                        hidden,
+                        reader.erasures(),
                         confirmed,
+                        new ExcessTombstones(
+                                files.device(), bucketId, context.tombstones().bytesPerBucket()),
                         files.eraseDelayMillis(),
                         context.tombstones(),
                         bucketId);
@@ -182,8 +186,7 @@ final class SegmentCompactor implements AutoCloseable {
      *
      * @throws IOException if the disk cannot be read; the bucket must not be served then
      */
-    void begin(Collection<PartitionLog> logs, BucketReader reader, int openSegment)
-            throws IOException {
+    void begin(Collection<PartitionLog> logs, int openSegment) throws IOException {
         partitionIds = logs.stream().map(PartitionLog::partitionId).toList();
         boolean hasTombstones =
                 files.features().has(Features.ERASURES) || files.features().has(Features.EXPIRED);
@@ -192,69 +195,80 @@ final class SegmentCompactor implements AutoCloseable {
         } else if (!files.features().has(Features.REPLICAS)) {
             return; // only replicas of older releases write tombstones without the feature
         }
-        for (PartitionLog log : logs) {
-            try {
-                MappedPages.read(() -> readTombstones(log.partitionId(), reader, openSegment));
-            } catch (CorruptSegmentException | NoSuchFileException | PartitionFailedException e) {
-                if (hasTombstones) {
-                    log.fail("a tombstone cannot be read: " + e.getMessage());
-                }
-            }
+        try {
+            loadTombstones(logs, openSegment, hasTombstones);
+        } catch (IOException | RuntimeException e) {
+            waiting.excess().close();
+            throw e;
         }
         if (!waiting.isEmpty() && !hasTombstones) {
             var _ = files.features().allow(Features.ERASURES, /* isNew= */ false);
         }
+        saveProvenProgress();
     }
 
-    private boolean readTombstones(int partitionId, BucketReader reader, int openSegment)
+    private void loadTombstones(Collection<PartitionLog> logs, int openSegment, boolean areExpected)
             throws IOException {
-        if (notes().next(partitionId) > 0) {
-            StreamKey stream = StreamKey.of(Erasure.STREAM, partitionId);
-            notes().checkAgainstLog(partitionId, reader.lastIndexedVersion(stream) + 1);
+        Map<PartitionLog, Long> ends = new LinkedHashMap<>();
+        for (PartitionLog log : logs) {
+            failIfCorrupt(
+                    log, areExpected, () -> ends.put(log, countTombstones(log.partitionId())));
         }
-        ScanRange tombstones =
-                new ScanRange(
-                        notes().next(partitionId),
-                        Long.MAX_VALUE,
-                        /* isBackwards= */ false,
-                        EventSelection.ALL);
-        reader.scanStream(
-                partitionId,
-                Erasure.STREAM,
-                Erasure.keyOf(partitionId),
-                tombstones,
-                Long.MAX_VALUE,
-                /* watermark= */ Long.MAX_VALUE,
-                event -> {
-                    Erasure erasure =
-                            Erasure.parse(
-                                    partitionId,
-                                    event.streamVersion(),
-                                    openSegment,
-                                    event.timestampNanos(),
-                                    payloadOf(event));
-                    if (erasure != null && !isAlreadyApplied(erasure, reader)) {
-                        onConfirmed(erasure);
-                    }
-                    return true;
-                });
-        return true;
+        long loadedCount =
+                ends.entrySet().stream()
+                        .mapToLong(end -> end.getValue() - next(end.getKey().partitionId()))
+                        .sum();
+        try (AppliedTombstoneProver prover = newProver()) {
+            TombstoneLoader loader =
+                    new TombstoneLoader(files, reader, waiting, prover, openSegment, loadedCount);
+            for (Map.Entry<PartitionLog, Long> end : ends.entrySet()) {
+                int id = end.getKey().partitionId();
+                failIfCorrupt(
+                        end.getKey(),
+                        areExpected,
+                        () -> {
+                            loader.load(id, next(id), end.getValue());
+                            return null;
+                        });
+            }
+        }
     }
 
-    /**
-     * Returns true if startup can skip a tombstone. Without the checkpoint, as after a restore,
-     * startup reads every tombstone ever written, and they may not all fit in the heap.
-     */
-    private boolean isAlreadyApplied(Erasure tombstone, BucketReader reader) {
-        long ageMillis =
-                files.clock().millis() - TimeUnit.NANOSECONDS.toMillis(tombstone.timeNanos());
-        if (!(tombstone.expiry() instanceof Expiry.Trim)
-                || ageMillis < files.eraseDelayMillis()
-                || !waiting.shouldCheckFilesAtStartup()) {
-            return false;
+    /** Returns the number of tombstones in a partition's log, which bounds the checkpoint. */
+    private long countTombstones(int partitionId) throws IOException {
+        long count = reader.lastIndexedVersion(StreamKey.of(Erasure.STREAM, partitionId)) + 1;
+        notes().checkAgainstLog(partitionId, count);
+        waiting.onInLog(partitionId, count);
+        return count;
+    }
+
+    private static void failIfCorrupt(
+            PartitionLog log, boolean hasTombstones, MappedPages.Read<@Nullable Object> read)
+            throws IOException {
+        try {
+            var _ = MappedPages.read(read);
+        } catch (CorruptSegmentException | NoSuchFileException | PartitionFailedException e) {
+            if (hasTombstones) {
+                log.fail("a tombstone cannot be read: " + e.getMessage());
+            }
         }
-        try (FrameCursor cursor = reader.cursor()) {
-            return lookups.isApplied(tombstone, cursor);
+    }
+
+    private AppliedTombstoneProver newProver() {
+        return new AppliedTombstoneProver(bucketId, files, index, reader, damage);
+    }
+
+    /** Spares the next startup the tombstones that this startup has proven applied. */
+    private void saveProvenProgress() {
+        try {
+            if (notes().onApplied(waiting.appliedEndsAfter(List.of()))) {
+                notes().save();
+            }
+        } catch (IOException e) {
+            LOG.warn(
+                    "bucket {}: cannot record which tombstones are applied: {}",
+                    bucketId,
+                    e.toString());
         }
     }
 
@@ -269,8 +283,26 @@ final class SegmentCompactor implements AutoCloseable {
         return known;
     }
 
-    void onConfirmed(Erasure tombstone) {
-        waiting.add(tombstone, files.clock().millis());
+    /** Adds a committed tombstone; see {@link PendingTombstone#sequence}. */
+    void onConfirmed(Erasure tombstone, long sequence) {
+        waiting.add(tombstone, sequence, files.clock().millis());
+    }
+
+    /**
+     * Gives the compactor of the reopened bucket the tombstones that came from another replica's
+     * log, which recovery cannot find. Frees the excess tombstones, which outlast {@link #close}.
+     *
+     * @param removed partitions that the bucket no longer has
+     */
+    void handOverTo(SegmentCompactor successor, Set<Integer> removed) {
+        waiting.drainAheadOfLog(
+                tombstone -> {
+                    if (!removed.contains(tombstone.partitionId())) {
+                        successor.onConfirmed(tombstone, PendingTombstone.NO_SEQUENCE);
+                    }
+                },
+                files.clock().millis());
+        waiting.excess().close();
     }
 
     /** Returns the number of the partition's first tombstone that compaction has not applied. */
@@ -291,12 +323,28 @@ final class SegmentCompactor implements AutoCloseable {
             return false;
         }
         lastCheckMillis = now;
-        if (waiting.isReaderGraceOver(now)) {
-            task.request(); // in the background: removing thousands would stall appends
+        boolean needsRebalancing = waiting.needsRebalancing(now);
+        if (needsRebalancing) {
+            task.request(); // in the background: moving thousands would stall appends
         }
         checkSpace();
         long intervalMillis = throttle.intervalMillis(openSegment, files.eraseDelayMillis());
-        return waiting.hasDue(now, intervalMillis, isUrgent());
+        boolean isDue = waiting.hasDue(now, intervalMillis, isUrgent());
+        isStalled = waiting.hasExcess() && (!(isDue || needsRebalancing) || isStuck(now));
+        return isDue;
+    }
+
+    private boolean isStuck(long nowMillis) {
+        return problem() != null
+                || (waiting.isInBatch() && Math.abs(nowMillis - lastStepMillis) > MAX_STEP_MILLIS);
+    }
+
+    /**
+     * Returns true if tombstones exceed the heap, and compaction is making room for them. Waiting
+     * for this cannot deadlock, because the result turns false whenever compaction itself waits.
+     */
+    boolean isMakingRoom() {
+        return waiting.hasExcess() && !isStalled;
     }
 
     private void checkSpace() {
@@ -362,7 +410,7 @@ final class SegmentCompactor implements AutoCloseable {
 
     /** Runs one step of the compaction. Returns true if another step can follow immediately. */
     private boolean runStep() throws IOException {
-        waiting.removeApplied(files.clock().millis());
+        waiting.rebalance(files.clock().millis());
         CompactionBatch batch = currentBatch == null ? beginBatch() : currentBatch;
         if (batch == null) {
             return false;
@@ -377,6 +425,7 @@ final class SegmentCompactor implements AutoCloseable {
             }
         }
         end(batch);
+        waiting.rebalance(files.clock().millis());
         return false;
     }
 
@@ -464,7 +513,9 @@ final class SegmentCompactor implements AutoCloseable {
                         segment,
                         batch.erasures(),
                         partitionIds,
-                        isDiskFull() || waiting.isLate(files.clock().millis()));
+                        isDiskFull()
+                                || waiting.hasExcess()
+                                || waiting.isLate(files.clock().millis()));
         if (!outcome.damage().isEmpty()) {
             onCorruptFrame.accept(FrameLocation.pack(next, outcome.damage().getFirst().start()));
         }
@@ -473,6 +524,7 @@ final class SegmentCompactor implements AutoCloseable {
         }
         batch.onDone(segment, outcome); // skipped after a failure, so the segment is retried
         segmentsLeft = batch.segmentsLeft();
+        lastStepMillis = files.clock().millis();
         return true;
     }
 
@@ -483,18 +535,27 @@ final class SegmentCompactor implements AutoCloseable {
         if (tombstones.isEmpty()) {
             return null;
         }
-        CompactionBatch batch =
-                new CompactionBatch(tombstones, files, index, lookups, notes().examinedSegments());
+        CompactionBatch batch = newBatch(tombstones);
+        lastStepMillis = now;
         waiting.onBegin(batch.erasures().hasExpiries(), now);
         segmentsLeft = batch.segmentsLeft();
         currentBatch = batch;
         return batch;
     }
 
+    /** Without the proof, each batch of a long backlog could read the same segments again. */
+    private CompactionBatch newBatch(List<Erasure> tombstones) throws IOException {
+        try (AppliedTombstoneProver prover = newProver()) {
+            Predicate<Erasure> isApplied = waiting.isCatchingUp() ? prover::isApplied : _ -> false;
+            return new CompactionBatch(
+                    tombstones, files, index, lookups, isApplied, notes().examinedSegments());
+        }
+    }
+
     private void end(CompactionBatch batch) throws IOException {
         List<Erasure> carriedOut = batch.applied();
         Map<Erasure, String> blocked = batch.blocked();
-        notes().onApplied(waiting.lastNumbersAfter(carriedOut));
+        var _ = notes().onApplied(waiting.appliedEndsAfter(carriedOut));
         notes().onExamined(batch.examinedSegments());
         notes().save();
         if (!carriedOut.isEmpty()) {
@@ -513,67 +574,9 @@ final class SegmentCompactor implements AutoCloseable {
         waiting.onEnd(carriedOut, blocked, files.clock().millis());
     }
 
-    /**
-     * Returns the progress for the tombstones of one stream and its snapshots, or for all if the
-     * stream is null. The total omits the server's own cleanup, unless compaction is blocked.
-     */
+    /** See {@link EraseStatusReporter#statusOf}. */
     EraseStatus status(@Nullable StreamId streamId) {
-        StreamId snapshots = streamId == null ? null : SnapshotStreamNaming.of(streamId);
-        List<Erasure> left =
-                waiting.all().stream()
-                        .filter(e ->
-                                streamId == null
-                                        || e.isAbout(streamId)
-                                        || (snapshots != null && e.streamId().equals(snapshots)))
-                        .toList();
-        if (streamId == null && problem() == null && waiting.blockReasonOf(left) == null) {
-            Set<StreamId> streams =
-                    left.stream().map(Erasure::streamId).collect(Collectors.toSet());
-            left = left.stream().filter(e -> !isCleanup(e, streams)).toList();
-        }
-        if (left.isEmpty()) { // a reason or deadline can be in a later segment than the events
-            Set<StreamId> records = new HashSet<>(recordStreamsOf(streamId));
-            records.addAll(recordStreamsOf(snapshots));
-            Predicate<StreamId> isRecord =
-                    streamId == null ? ReasonRecord::isStream : records::contains;
-            left = waiting.all().stream().filter(e -> isRecord.test(e.streamId())).toList();
-        }
-        if (left.isEmpty()) {
-            return EraseStatus.NOTHING;
-        }
-        String failure = problem();
-        return new EraseStatus(
-                left.size(),
-                segmentsLeft,
-                TimeUnit.NANOSECONDS.toMillis(
-                        left.stream().mapToLong(Erasure::timeNanos).min().orElse(0)),
-                failure == null ? waiting.blockReasonOf(left) : failure);
-    }
-
-    /** Returns the streams that hold a stream's rejection reasons and deadlines. */
-    private static List<StreamId> recordStreamsOf(@Nullable StreamId stream) {
-        if (stream == null) {
-            return List.of();
-        }
-        return Deadline.isAllowedOn(stream)
-                ? List.of(ReasonRecord.streamOf(stream), Deadline.recordStreamOf(stream))
-                : List.of(ReasonRecord.streamOf(stream));
-    }
-
-    /** The removal of a stream's deadline records counts as part of that stream's tombstone. */
-    private static boolean isCleanup(Erasure tombstone, Set<StreamId> pending) {
-        StreamId stream = tombstone.streamId();
-        if (tombstone.expiry() instanceof Expiry.Prefix prefix) {
-            return SystemStreamKind.of(prefix.prefix()) != null;
-        }
-        return switch (SystemStreamKind.of(stream.utf8(), stream.lengthBytes())) {
-            case DEADLINE ->
-                    ReasonRecord.isStream(stream)
-                            || (Deadline.isRecordStream(stream)
-                                    && pending.contains(Deadline.streamOf(stream)));
-            case GROUP, PROCESSOR, PENDING -> tombstone.expiry() != null;
-            case null, default -> false;
-        };
+        return new EraseStatusReporter(waiting, segmentsLeft, problem()).statusOf(streamId);
     }
 
     /** Reason why compaction makes no progress, other than corruption; null if there is none. */

@@ -1,12 +1,10 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.read.StreamKey;
 import java.io.IOException;
 import java.util.Set;
@@ -51,49 +49,6 @@ final class TombstoneLookup {
                 wanted = found.firstInSegment() - 1;
             }
         }
-    }
-
-    /**
-     * Returns true if the files are known to hold none of the trimmed events. One probe per segment
-     * suffices, because compaction applies a tombstone to a whole segment atomically.
-     */
-    boolean isApplied(Erasure trim, FrameCursor cursor) {
-        try {
-            for (Erasure part : trim.byStream()) {
-                StreamKey key = StreamKey.of(part.streamId(), part.partitionId());
-                FoundEvent found = new FoundEvent();
-                long version =
-                        index.lastStreamVersionUpTo(
-                                key.high(), key.low(), part.lastVersion(), found);
-                while (version >= part.firstVersion()) {
-                    if (cursor.moveToHeader(found.location()) != null
-                            && hasUnexpiredEvent(cursor, part.streamId(), version)) {
-                        return false;
-                    }
-                    version =
-                            index.lastStreamVersionUpTo(
-                                    key.high(), key.low(), found.firstInSegment() - 1, found);
-                }
-            }
-            return damage.apply(trim.partitionId()) == null;
-        } catch (IOException _) {
-            return false; // compaction will report the error
-        }
-    }
-
-    /**
-     * Returns true if the current frame holds an event up to a version that is not marked expired.
-     */
-    private static boolean hasUnexpiredEvent(FrameCursor cursor, StreamId stream, long lastVersion)
-            throws IOException {
-        for (long version = lastVersion;
-                cursor.moveToVersion(stream, version, /* isBackwards= */ true);
-                version--) {
-            if (!cursor.frame().isExpired()) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /** Returns the segment of the last event at or before the sequence, or -1 if none. */

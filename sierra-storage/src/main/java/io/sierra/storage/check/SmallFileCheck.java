@@ -44,6 +44,7 @@ public final class SmallFileCheck {
     private void checkBucket(int bucketId) {
         String directory = SegmentId.bucketDirectory(bucketId);
         checkDerived(directory + "/erased.json");
+        checkDerived(directory + "/gaps.txt");
         String healing = directory + "/healing.json";
         check(
                 healing,

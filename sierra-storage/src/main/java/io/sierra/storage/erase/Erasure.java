@@ -292,6 +292,24 @@ public record Erasure(
         return PartitionKey.of(UUID.fromString(OrderFields.read(payload).text(OrderFields.KEY)));
     }
 
+    /** Returns true if this tombstone covers the reader's current event. */
+    @Internal
+    public boolean covers(FrameReader event) {
+        StreamId stream = event.streamId();
+        long sequence = event.partitionSequence();
+        if (expiry instanceof Expiry.Prefix prefix) {
+            return event.partitionId() == partitionId
+                    && new PrefixTombstone(this, prefix).concerns(stream, sequence);
+        }
+        for (Erasure part : byStream()) {
+            if (part.streamId.equals(stream)
+                    && part.concerns(event.partitionId(), event.streamVersion(), sequence)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Returns true if this tombstone covers the given event of its stream. */
     boolean concerns(int ofPartition, long version, long sequence) {
         return ofPartition == partitionId

@@ -1,8 +1,10 @@
 package io.sierra.storage.erase;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.segment.FrameReader;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -12,6 +14,8 @@ import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A set of tombstones that hide events whose bytes may still be in the files. Thread-safe. */
 public final class Erasures {
@@ -31,6 +35,49 @@ public final class Erasures {
     @Published private volatile int count;
     @Published private volatile int added;
     private Consumer<Erasure> onAdded = _ -> {};
+    private @Nullable Overflow overflow;
+
+    /** Further tombstones of a set, outside the heap. Always checked after those in the heap. */
+    @Internal
+    public interface Overflow {
+        boolean isEmpty();
+
+        boolean hasExpiries();
+
+        /** See {@link Erasures#erase}. */
+        boolean erases(FrameReader event);
+
+        /** See {@link Erasures#expire(FrameReader, long)}. */
+        boolean expires(FrameReader event, long watermark);
+
+        /** See {@link Erasures#mayExpire}. */
+        boolean mayExpire(StreamId stream, int partitionId);
+
+        /** Returns the streams that have a trim, or a few hundred of them if there are more. */
+        Set<StreamId> trimmedStreams();
+
+        /** Returns the prefixes of prefix tombstones, or a few hundred if there are more. */
+        Set<String> expiringPrefixes();
+    }
+
+    /** Makes further tombstones part of this set. Call before the set is shared. */
+    @Internal
+    public void include(Overflow further) {
+        overflow = further;
+    }
+
+    /** Announces a tombstone that was added to the {@link Overflow}, as {@link #add} would. */
+    @Internal
+    public synchronized void onOverflow(Erasure tombstone) {
+        added++;
+        onAdded.accept(tombstone);
+    }
+
+    /** Returns the overflow, or null if it has no tombstones. */
+    private @Nullable Overflow usedOverflow() {
+        Overflow further = overflow;
+        return further == null || further.isEmpty() ? null : further;
+    }
 
     /** Sets the action that runs after a tombstone was added. Call before the set is shared. */
     public void onAdded(Consumer<Erasure> action) {
@@ -38,10 +85,10 @@ public final class Erasures {
     }
 
     public boolean isEmpty() {
-        return count == 0;
+        return count == 0 && usedOverflow() == null;
     }
 
-    /** Returns the number of tombstones in the set. */
+    /** Returns the number of tombstones in the heap. */
     public int count() {
         return count;
     }
@@ -124,6 +171,14 @@ public final class Erasures {
 
     /** Returns true if a tombstone erases the event. An erased event keeps its position. */
     public boolean erase(FrameReader event) {
+        if (erasesInHeap(event)) {
+            return true;
+        }
+        Overflow further = usedOverflow();
+        return further != null && further.erases(event);
+    }
+
+    private boolean erasesInHeap(FrameReader event) {
         return count > 0
                 && !erased.isEmpty()
                 && erased.concern(
@@ -136,12 +191,21 @@ public final class Erasures {
 
     /** Returns true if a tombstone expires the event. */
     public boolean expire(FrameReader event) {
-        return expireBelow(event, Long.MAX_VALUE);
+        return expireBelow(event, Long.MAX_VALUE) || expiresInOverflow(event, Long.MAX_VALUE);
     }
 
     /** Returns true if a tombstone below the given watermark expires the event. */
     public boolean expire(FrameReader event, long watermark) {
-        if (!expire(event)) {
+        return expiresInHeap(event, watermark) || expiresInOverflow(event, watermark);
+    }
+
+    private boolean expiresInOverflow(FrameReader event, long watermark) {
+        Overflow further = usedOverflow();
+        return further != null && further.expires(event, watermark);
+    }
+
+    private boolean expiresInHeap(FrameReader event, long watermark) {
+        if (!expireBelow(event, Long.MAX_VALUE)) {
             return false;
         }
         NavigableMap<Long, Long> numbers = numbersBySequence.get(event.partitionId());
@@ -175,33 +239,54 @@ public final class Erasures {
 
     /** Returns true if a tombstone may expire events of the stream. */
     public boolean mayExpire(StreamId stream, int partitionId) {
-        return trimmed.has(stream)
+        if (trimmed.has(stream)
                 || prefixes.getOrDefault(partitionId, Map.of()).values().stream()
-                        .anyMatch(tombstone -> tombstone.covers(stream));
+                        .anyMatch(tombstone -> tombstone.covers(stream))) {
+            return true;
+        }
+        Overflow further = usedOverflow();
+        return further != null && further.mayExpire(stream, partitionId);
     }
 
     /** Returns true if any tombstone expires events. */
     public boolean hasExpiries() {
-        return !trimmed.isEmpty() || !prefixes.isEmpty();
+        if (!trimmed.isEmpty() || !prefixes.isEmpty()) {
+            return true;
+        }
+        Overflow further = usedOverflow();
+        return further != null && further.hasExpiries();
     }
 
     /** Returns up to {@code limit} streams that have a trim tombstone. */
     public List<StreamId> trimmedStreams(int limit) {
-        return trimmed.streams(limit);
+        List<StreamId> streams = trimmed.streams(limit);
+        Overflow further = usedOverflow();
+        return further == null
+                ? streams
+                : Stream.concat(streams.stream(), further.trimmedStreams().stream())
+                        .distinct()
+                        .limit(limit)
+                        .toList();
     }
 
     /** Returns the stream prefixes of all prefix tombstones. */
     public Set<String> expiringPrefixes() {
-        return prefixes.values().stream()
-                .flatMap(tombstones -> tombstones.values().stream())
-                .map(PrefixTombstone::prefix)
-                .collect(Collectors.toSet());
+        Set<String> all =
+                prefixes.values().stream()
+                        .flatMap(tombstones -> tombstones.values().stream())
+                        .map(PrefixTombstone::prefix)
+                        .collect(Collectors.toCollection(HashSet::new));
+        Overflow further = usedOverflow();
+        if (further != null) {
+            all.addAll(further.expiringPrefixes());
+        }
+        return all;
     }
 
     /** Returns true if a tombstone changes any event in the frame. Rewinds the reader's events. */
     public boolean concernAny(FrameReader frame) {
         boolean isFound = false;
-        if (count > 0 && frame.kind().hasEvents()) {
+        if (!isEmpty() && frame.kind().hasEvents()) {
             frame.rewindEvents();
             while (!isFound && frame.nextEvent()) {
                 isFound =

@@ -23,10 +23,20 @@ public final class TombstoneBudget {
 
     /** Returns a budget of the tombstones' share of this process's heap. */
     public static TombstoneBudget ofHeap(int buckets) {
-        return new TombstoneBudget(buckets, Share.TOMBSTONES.bytes());
+        return new TombstoneBudget(buckets, bytesOfHeap());
     }
 
-    /** Records a bucket's current usage. Committed tombstones count even beyond the limit. */
+    /** Returns the tombstones' share of the heap. Tests lower it to exercise the files. */
+    public static long bytesOfHeap() {
+        return Long.getLong("sierra.tombstoneBytes", Share.TOMBSTONES.bytes());
+    }
+
+    /** Returns the limit divided by the number of buckets. */
+    public long bytesPerBucket() {
+        return limitBytes / bytesByBucket.length();
+    }
+
+    /** Records a bucket's current usage. */
     public void set(int bucketId, long bytes) {
         onGrowth.accept(bytes - bytesByBucket.getAndSet(bucketId, bytes));
     }

@@ -8,6 +8,7 @@ import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.internal.TombstoneBudget;
+import io.sierra.storage.io.MemoryDevice;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -22,9 +23,14 @@ final class PendingTombstonesTest {
 
     private final Erasures hidden = new Erasures();
     private final TombstoneBudget budget = new TombstoneBudget(/* buckets= */ 2, BUDGET_BYTES);
-    private final PendingTombstones waiting =
-            new PendingTombstones(hidden, new Erasures(), HOUR, budget, /* bucketId= */ 0);
+    private final ExcessTombstones excess =
+            new ExcessTombstones(new MemoryDevice(), /* bucketId= */ 0, budget.bytesPerBucket());
+    private PendingTombstones waiting = within(budget);
     private long numbers;
+
+    private PendingTombstones within(TombstoneBudget heap) {
+        return new PendingTombstones(hidden, new Erasures(), excess, HOUR, heap, /* bucketId= */ 0);
+    }
 
     private Erasure trim(long givenMillis) {
         long number = numbers++;
@@ -40,7 +46,7 @@ final class PendingTombstonesTest {
                         0,
                         9,
                         new Expiry.Trim(/* isAll= */ true, /* snapshotsEnd= */ 0));
-        waiting.add(tombstone, NOW);
+        waiting.add(tombstone, PendingTombstone.NO_SEQUENCE, NOW);
         return tombstone;
     }
 
@@ -66,7 +72,7 @@ final class PendingTombstonesTest {
         assertThat(numbers).isBetween(750L, 850L);
 
         runBatch(NOW);
-        waiting.removeApplied(NOW + HOUR);
+        waiting.rebalance(NOW + HOUR);
         assertThat(budget.hasReached(/* percent= */ 51)).isFalse();
     }
 
@@ -128,6 +134,7 @@ final class PendingTombstonesTest {
     /** A replica that catches up receives every tombstone ever written, without any limit. */
     @Test
     void manyOverdueExpiries_startCompactionImmediately() {
+        waiting = within(new TombstoneBudget(/* buckets= */ 1, 100 * BUDGET_BYTES));
         trim(NOW - HOUR);
         runBatch(NOW);
         for (int i = 0; i < 20_000; i++) {
@@ -136,7 +143,7 @@ final class PendingTombstonesTest {
         trim(NOW);
 
         assertThat(runBatch(NOW + 1_000)).hasSize(20_000);
-        waiting.removeApplied(NOW + 62_000);
+        waiting.rebalance(NOW + 62_000);
         assertThat(hidden.count()).isEqualTo(1);
     }
 

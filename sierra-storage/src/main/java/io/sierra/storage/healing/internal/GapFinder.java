@@ -11,13 +11,19 @@ import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the accepted losses in a bucket. Only their frames record them, so the finder reads each
- * segment, and then follows the open segment. Not thread-safe.
+ * segment that the {@link GapRecord} does not know, and then follows the open segment. Not
+ * thread-safe.
  */
 final class GapFinder {
+    /** A first search saves its progress after this many segments. */
+    private static final int SEGMENTS_PER_SAVE = 64;
+
     private final Map<Integer, SequenceSet> gaps = new TreeMap<>();
+    private @Nullable GapRecord record;
 
     /** The first segment that has not been read since it was sealed. */
     private int segment;
@@ -27,39 +33,82 @@ final class GapFinder {
 
     /** Reads one segment. Returns true if all gaps up to the current end of the log are known. */
     boolean step(HealableBucket bucket) throws IOException {
+        if (record == null) {
+            record = GapRecord.read(bucket.device(), bucket.store().bucketId());
+        }
         HealableBucket.OpenSegment open = bucket.openSegment();
-        if (segment < open.number()) {
-            // From the start, because compaction may have merged the frame at the offset.
-            read(bucket, SegmentHeader.LENGTH_BYTES, FrameWalk.UNKNOWN_END);
+        while (segment < open.number()) {
+            boolean hasRead = addSealedSegment(bucket, record);
             segment++;
             offset = SegmentHeader.LENGTH_BYTES;
-            return false;
+            if (hasRead) {
+                record.saveIfNew(SEGMENTS_PER_SAVE);
+                return false;
+            }
         }
+        record.saveIfNew(1);
         if (offset < open.dataEnd()) {
-            read(bucket, offset, open.dataEnd());
+            add(read(bucket, offset, open.dataEnd()).gaps);
             offset = open.dataEnd();
         }
         return true;
     }
 
-    private void read(HealableBucket bucket, long start, long end) throws IOException {
-        if (bucket.isMissing(segment)) {
-            return;
+    /** Adds the gaps of the current segment. Returns true if that required reading the segment. */
+    private boolean addSealedSegment(HealableBucket bucket, GapRecord known) throws IOException {
+        String path = bucket.segment(segment).dataFile();
+        if (!bucket.device().exists(path)) {
+            return false;
         }
+        long version = bucket.device().versionOf(path); // first, in case the file is replaced
+        Map<Integer, SequenceSet> recorded = known.gapsIn(segment, version);
+        if (recorded != null) {
+            add(recorded);
+            return false;
+        }
+        // From the start, because compaction may have merged the frame at the offset.
+        Scan scan = read(bucket, SegmentHeader.LENGTH_BYTES, FrameWalk.UNKNOWN_END);
+        add(scan.gaps);
+        if (scan.isIntact) {
+            known.put(segment, version, scan.gaps);
+        }
+        return true;
+    }
+
+    private record Scan(Map<Integer, SequenceSet> gaps, boolean isIntact) {}
+
+    private Scan read(HealableBucket bucket, long start, long end) throws IOException {
+        Map<Integer, SequenceSet> found = new TreeMap<>();
+        if (bucket.isMissing(segment)) {
+            return new Scan(found, /* isIntact= */ false);
+        }
+        boolean isIntact = true;
         SegmentId id = bucket.segment(segment);
         try (FrameSearch search =
                 new FrameSearch(id, bucket.device().openForReading(id.dataFile()))) {
             FrameWalk frames = FrameWalk.upTo(search, end).from(start);
+            while (frames.nextIfValid()) {
+                addIfLost(frames.frame(), found);
+            }
             while (frames.nextValid()) {
-                FrameReader frame = frames.frame();
-                if (frame.kind() == FrameKind.LOST && frame.firstSequence() < frame.endSequence()) {
-                    gaps.merge(
-                            frame.partitionId(),
-                            SequenceSet.of(frame.firstSequence(), frame.endSequence()),
-                            SequenceSet::plus);
-                }
+                isIntact = false; // the walk has skipped a corrupt range
+                addIfLost(frames.frame(), found);
             }
         }
+        return new Scan(found, isIntact);
+    }
+
+    private static void addIfLost(FrameReader frame, Map<Integer, SequenceSet> found) {
+        if (frame.kind() == FrameKind.LOST && frame.firstSequence() < frame.endSequence()) {
+            found.merge(
+                    frame.partitionId(),
+                    SequenceSet.of(frame.firstSequence(), frame.endSequence()),
+                    SequenceSet::plus);
+        }
+    }
+
+    private void add(Map<Integer, SequenceSet> found) {
+        found.forEach((partitionId, more) -> gaps.merge(partitionId, more, SequenceSet::plus));
     }
 
     /** Returns the gaps that were found so far, by partition id. */

@@ -1,0 +1,169 @@
+package io.sierra.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.Quorum;
+import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.erase.OrderFields;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.segment.EncodedEntry;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** A one-bucket store with a manual clock, whose tombstones have a chosen budget of heap. */
+final class TombstoneFixture implements AutoCloseable {
+    static final long HOUR = 3_600_000;
+    static final long AMPLE_BYTES = 14 << 20;
+    static final long START_MILLIS = 1_700_000_000_000L;
+    private static final String BUDGET_PROPERTY = "sierra.tombstoneBytes";
+    private static final int SETTLE_LIMIT = 100_000;
+    private static final int BATCH = 100;
+    private static final AtomicLong SEEDS = new AtomicLong();
+
+    final EventStore store;
+    final BucketStore bucket;
+    private final AtomicLong clock;
+    private final ManuallySteppedExecutors background = new ManuallySteppedExecutors(2);
+
+    /** The files and the clock of a store, which outlast a restart. */
+    record Machine(Device device, StoreOptions options, AtomicLong clock) {
+        Machine(Device device, StoreOptions options) {
+            this(device, options.withEraseDelayMillis(HOUR), new AtomicLong(START_MILLIS));
+        }
+
+        TombstoneFixture start(long budgetBytes) throws IOException {
+            return new TombstoneFixture(this, budgetBytes, Quorum.ALONE);
+        }
+
+        TombstoneFixture startReplica(long budgetBytes) throws IOException {
+            TombstoneFixture replica = new TombstoneFixture(this, budgetBytes, (_, _) -> 0);
+            replica.store.addFeature(Features.REPLICAS);
+            replica.store.addFeature(Features.EXPIRED);
+            replica.bucket.confirm(0, replica.bucket.lastLogIndex(0));
+            return replica;
+        }
+    }
+
+    private TombstoneFixture(Machine machine, long budgetBytes, Quorum quorum) throws IOException {
+        this.clock = machine.clock;
+        System.setProperty(BUDGET_PROPERTY, String.valueOf(budgetBytes));
+        try {
+            this.store =
+                    EventStore.open(
+                            machine.device,
+                            machine.options,
+                            new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, Integer.MAX_VALUE),
+                            background,
+                            () -> Instant.ofEpochMilli(machine.clock.get()),
+                            SEEDS.incrementAndGet(),
+                            quorum);
+            settle();
+        } finally {
+            System.clearProperty(BUDGET_PROPERTY);
+        }
+        this.bucket = store.bucket(0);
+    }
+
+    static StreamId cart(int number) {
+        return StreamId.of("cart-" + number);
+    }
+
+    /** Appends one event to each of these carts of partition 0, and deletes the cart. */
+    void deleteCarts(int first, int end) throws IOException {
+        for (int number = first; number < end; number++) {
+            StreamId cart = cart(number);
+            PartitionKey key = cart.defaultPartitionKey();
+            long sequence = stage(key, TestEventFactory.event(cart.toString(), "secret"));
+            Expiry all = new Expiry.Trim(/* isAll= */ true, /* snapshotsEnd= */ 0);
+            Erasure trim = new Erasure(0, 0, 0, 0, cart, 0, 0, sequence, sequence, all);
+            byte[] payload = OrderFields.write(trim, key, /* user= */ null);
+            stage(
+                    Erasure.keyOf(0),
+                    NewEvent.of(Erasure.STREAM.toString(), trim.eventName(), payload));
+            if (number % BATCH == 0) {
+                commit();
+            }
+        }
+        commit();
+    }
+
+    private long stage(PartitionKey key, NewEvent event) {
+        AppendResult result = bucket.stage(key, List.of(event), /* term= */ 1, clock.get());
+        assertThat(result).isInstanceOf(AppendResult.Appended.class);
+        return ((AppendResult.Appended) result).firstPartitionSequence();
+    }
+
+    /** Stores and commits a leader's entries of partition 0. */
+    void receive(List<EncodedEntry> entries) throws IOException {
+        for (int i = 0; i < entries.size(); i++) {
+            assertThat(bucket.replicatedLogs().append(entries.get(i))).isTrue();
+            if (i % BATCH == BATCH - 1) {
+                commit();
+            }
+        }
+        commit();
+    }
+
+    private void commit() throws IOException {
+        bucket.write();
+        bucket.sync();
+        bucket.drainStaged(bucket::confirm);
+        bucket.endBatch();
+        settle();
+    }
+
+    void settle() {
+        assertThat(background.settle(SETTLE_LIMIT)).isTrue();
+    }
+
+    /** Advances the clock, and runs one round of maintenance and its background work. */
+    void pass(long millis) throws IOException {
+        clock.addAndGet(millis);
+        bucket.runMaintenance();
+        settle();
+    }
+
+    /** Compacts until no tombstone is in effect. */
+    void compactAll() throws IOException {
+        for (int round = 0; bucket.hasErasures(); round++) {
+            assertThat(round).as("%s", store.eraseStatus(null)).isLessThan(5_000);
+            pass(HOUR);
+        }
+    }
+
+    int tombstonesInHeap() {
+        return bucket.reader().erasures().count();
+    }
+
+    int pending() {
+        return store.eraseStatus(null).waiting();
+    }
+
+    /** Asserts that no event of every {@code step}th cart is visible. */
+    void assertCartsHidden(int end, int step) throws IOException {
+        for (int number = 0; number < end; number += step) {
+            store.scanStream(
+                    cart(number),
+                    0,
+                    Long.MAX_VALUE,
+                    Long.MAX_VALUE,
+                    event -> {
+                        throw new AssertionError("visible: " + StoredEvent.of(event));
+                    });
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        store.close();
+    }
+}
