@@ -375,7 +375,7 @@ final class IndexedFeedTest {
     private void disturb(SteppedStore fixture) throws IOException {
         EventStore store = fixture.store;
         fixture.settle();
-        switch (random.nextInt(10)) {
+        switch (random.nextInt(12)) {
             case 0, 1 -> store.trim(pick(streams), 1);
             case 2, 3 -> store.trimAll(pick(streams));
             case 4 -> store.erase(pick(streams), 0, 0);
@@ -386,12 +386,24 @@ final class IndexedFeedTest {
             }
             case 7 -> fixture.restart();
             case 8 -> fixture.disk.delete(pick(fixture.selectionFiles()));
+            case 9, 10 -> expireOrders(fixture);
             default -> {
                 for (String path : fixture.selectionFiles()) {
                     fixture.disk.flipBits(path, random.nextInt(1_000), 1);
                 }
             }
         }
+    }
+
+    /** Removes most early events, so that reads jump over whole segments. */
+    private void expireOrders(SteppedStore fixture) throws IOException {
+        for (int id = 0; id < PARTITIONS; id++) {
+            long end = random.nextLong(1, fixture.store.reader().watermark(id) + 1);
+            NewEvent tombstone = ExpiryOrders.prefix(id, "order-", List.of(), 0, end);
+            assertThat(fixture.store.append(Erasure.keyOf(id), List.of(tombstone)))
+                    .isInstanceOf(AppendResult.Appended.class);
+        }
+        fixture.compact();
     }
 
     /** Reads each page in both ways, and continues with the token of either page. */

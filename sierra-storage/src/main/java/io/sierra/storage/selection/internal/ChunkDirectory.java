@@ -1,5 +1,6 @@
 package io.sierra.storage.selection.internal;
 
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.internal.SequenceSet.Range;
 import io.sierra.storage.selection.internal.SelectionFile.StoredChunk;
 import java.io.IOException;
@@ -29,7 +30,7 @@ final class ChunkDirectory {
     /** By first sequence. */
     private final NavigableMap<Long, StoredChunk> chunks = new ConcurrentSkipListMap<>();
 
-    private volatile Outline outline = Outline.EMPTY;
+    @Published private volatile Outline outline = Outline.EMPTY;
 
     ChunkDirectory(int partitionId, SelectionIndex.Maintainer maintainer) {
         this.partitionId = partitionId;
