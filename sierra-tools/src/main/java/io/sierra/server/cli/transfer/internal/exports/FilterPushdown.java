@@ -2,7 +2,6 @@ package io.sierra.server.cli.transfer.internal.exports;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.event.internal.Deadline;
-import io.sierra.protocol.internal.BoundedScan;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.transfer.internal.remote.ExportScanSpec;
@@ -46,11 +45,6 @@ final class FilterPushdown {
             always.addAll(ifAccepted(timeRange()));
         } else if (isOfPartitions) {
             untilDeadline.addAll(ifAccepted(names(SystemStreamKind.DEADLINE.eventNames())));
-        }
-        if (isOfPartitions && always.isEmpty()) {
-            // A server that accepts names accepts times too.
-            always.addAll(
-                    untilDeadline.isEmpty() ? ifAccepted(BoundedScan.OPTION) : BoundedScan.OPTION);
         }
         ExportScanSpec.Filters filters = new ExportScanSpec.Filters(always, untilDeadline);
         return scans.stream().map(scan -> scan.with(filters)).toList();

@@ -1,6 +1,7 @@
 package io.sierra.server.cli.transfer.internal.remote;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.internal.BoundedScan;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -121,12 +122,16 @@ public record ExportScanSpec(
     List<Object> page(long first, int count, List<Object> fields, boolean isBeforeDeadline) {
         List<Object> range = List.of(first, isBounded ? Long.toString(events - 1) : "+");
         List<Object> untilDeadline = isBeforeDeadline ? filters.untilDeadline : List.of();
+        boolean isFiltered = !filters.always.isEmpty() || !untilDeadline.isEmpty();
+        // A server that has rejected the fields may reject filters too.
+        boolean needsBound = !isOfStream() && !isFiltered && !fields.isEmpty();
         return Stream.of(
                         command,
                         range,
                         options,
                         filters.always,
                         untilDeadline,
+                        needsBound ? BoundedScan.OPTION : List.of(),
                         List.<Object>of("COUNT", count),
                         fields)
                 .flatMap(List::stream)
