@@ -147,7 +147,7 @@ public final class ExpiryOrders {
      * Creates a tombstone for all streams with a prefix, to append under {@link Erasure#keyOf}.
      *
      * @param except see {@link Expiry.Prefix}
-     * @param firstSequence 0, or the end of an earlier tombstone that covers all these streams
+     * @param firstSequence no stream with an event in the range may have an event left before it
      * @param endSequence exclusive; must not exceed the watermark
      */
     public static NewEvent prefix(
