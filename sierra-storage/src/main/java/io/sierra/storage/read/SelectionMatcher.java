@@ -54,9 +54,12 @@ final class SelectionMatcher {
         return earliestNanos <= lastNanos && fromNanos <= latestNanos;
     }
 
-    /** Returns true if a segment may contain matching events, or its time range is unknown. */
+    /**
+     * Returns true if a segment may contain matching events, or its time range is unknown. A time
+     * range omits corrupt frames, so a scan of all times visits every segment, and reports them.
+     */
     boolean mayMatch(SegmentTimes times, int segmentNumber) {
-        return isEverything
+        return (fromNanos <= 0 && lastNanos == Long.MAX_VALUE)
                 || times.of(segmentNumber)
                         .map(range -> range.overlaps(fromNanos, lastNanos))
                         .orElse(true);

@@ -64,7 +64,7 @@ public record ExportScanSpec(
         // The oldest event may follow many expired events, but not every server scans backward.
         RespValue page =
                 link.call(List.of("EPSCAN", selector, "+", "-", "COUNT", "1"), "INVALIDARG", "ERR");
-        if (page instanceof RespValue.Failed) {
+        if (page instanceof RespValue.Failed || StreamRef.eventsOf(page).isEmpty()) {
             page = link.call(List.of("EPSCAN", selector, "-", "+", "COUNT", "1"));
         }
         List<RespValue.Dictionary> events = StreamRef.eventsOf(page);
