@@ -143,6 +143,23 @@ final class TombstoneHeapTest {
     }
 
     @Test
+    void tombstonesNewerThanTheCopy_doNotPauseIt() throws IOException {
+        try (TombstoneFixture source = leader.start(AMPLE_BYTES);
+                TombstoneFixture copy = machine.startReplica(SMALL_BYTES)) {
+            assertThat(copy.bucket.isMakingRoomForTombstones()).isFalse();
+            List<EncodedEntry> entries = new ArrayList<>();
+            source.bucket.onAppended(entries::add);
+            source.pass(SECOND);
+            source.deleteCarts(0, 2 * FITTING);
+
+            copy.receive(entries);
+
+            assertThat(copy.pending()).isGreaterThan(copy.tombstonesInHeap());
+            assertThat(copy.bucket.isMakingRoomForTombstones()).isFalse();
+        }
+    }
+
+    @Test
     void compactionBlockedByCorruption_keepsAllEventsHidden_andRecordsNoProgress()
             throws IOException {
         try (TombstoneFixture node = machine.start(AMPLE_BYTES)) {

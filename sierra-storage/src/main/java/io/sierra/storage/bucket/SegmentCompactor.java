@@ -96,6 +96,7 @@ final class SegmentCompactor implements AutoCloseable {
     private final SegmentReplacer replacer;
     private final BulkWriteGate bulkWrites;
     private final LongConsumer onCorruptFrame;
+    private final CopyStart copyStart = new CopyStart();
 
     /** The bucket's partitions; set before any tombstone is added. */
     private List<Integer> partitionIds = List.of();
@@ -125,8 +126,11 @@ final class SegmentCompactor implements AutoCloseable {
     /** When the current batch began, or last finished a segment. */
     @Published private volatile long lastStepMillis;
 
-    /** True if the last check found excess tombstones for which compaction is making no room. */
-    @Published private volatile boolean isStalled;
+    /**
+     * True if the last check found excess tombstones for which compaction is making no room. Bucket
+     * thread only.
+     */
+    private boolean isStalled;
 
     /**
      * Creates a compactor without tombstones.
@@ -342,9 +346,15 @@ final class SegmentCompactor implements AutoCloseable {
     /**
      * Returns true if tombstones exceed the heap, and compaction is making room for them. Waiting
      * for this cannot deadlock, because the result turns false whenever compaction itself waits.
+     * Tombstones newer than the copy do not count, or the copy might never catch up with new trims.
+     * Bucket thread only.
      */
     boolean isMakingRoom() {
-        return waiting.hasExcess() && !isStalled;
+        long startNanos =
+                TimeUnit.MILLISECONDS.toNanos(copyStart.onMessage(files.clock().millis()));
+        return waiting.hasExcess()
+                && !isStalled
+                && waiting.excess().oldestQueuedNanos() <= startNanos;
     }
 
     private void checkSpace() {
