@@ -36,7 +36,8 @@ final class ScanBatchReader implements SelectiveVisitor {
     private long eventsLeft;
     private long lastNanos;
     private long afterLastEvent;
-    private long refused;
+    private int lengthAtLastEventBytes;
+    private boolean hasRefused;
 
     ScanBatchReader(
             EventReader store, ReadRequest.ScanBatch batch, Predicate<PartitionScan> isAvailable) {
@@ -71,14 +72,15 @@ final class ScanBatchReader implements SelectiveVisitor {
     private long read(PartitionScan scan, long count) throws IOException {
         chunk = new MessageWriter(0);
         afterLastEvent = scan.range().first();
-        refused = -1;
+        lengthAtLastEventBytes = 0;
+        hasRefused = false;
         try {
             if (isAvailable.test(scan)) {
                 long next =
                         store.scanPartition(
                                 scan.partitionId(), scan.range(), count, scan.watermark(), this);
                 if (isAvailable.test(scan)) {
-                    return refused < 0 ? next : refused;
+                    return hasRefused ? endAtLastEvent() : next;
                 }
             }
         } catch (SharedThreads.InArchiveException e) {
@@ -88,6 +90,17 @@ final class ScanBatchReader implements SelectiveVisitor {
         }
         chunk = new MessageWriter(0);
         return scan.range().first();
+    }
+
+    /**
+     * Drops what the chunk has passed after its last event. The requester would take such a gap for
+     * a pause, and would end its page there, even within a transaction.
+     */
+    private long endAtLastEvent() {
+        byte[] written = chunk.toBytes();
+        chunk = new MessageWriter(lengthAtLastEventBytes);
+        chunk.room(lengthAtLastEventBytes).put(written, 0, lengthAtLastEventBytes);
+        return afterLastEvent;
     }
 
     @Override
@@ -109,11 +122,12 @@ final class ScanBatchReader implements SelectiveVisitor {
     @Override
     public boolean onEvent(EventView event) {
         if (EventPage.lengthOf(event) > MAX_EVENT_BYTES) {
-            refused = event.partitionSequence();
+            hasRefused = true;
             return false;
         }
         EventPage.write(event, chunk);
         afterLastEvent = event.partitionSequence() + 1;
+        lengthAtLastEventBytes = chunk.lengthBytes();
         eventsLeft--;
         lastNanos = event.timestampNanos();
         return chunk.lengthBytes() < batch.maxBytes() / (2 * batch.scans().size());

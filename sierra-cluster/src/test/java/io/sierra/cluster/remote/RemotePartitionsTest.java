@@ -655,6 +655,38 @@ final class RemotePartitionsTest {
         assertThat(reader().scanPartition(partitionId, all, 300, EVENTS, _ -> true)).isEqualTo(300);
     }
 
+    @Test
+    void largeEvent_afterExpiredEventsOfItsTransaction_doesNotPauseABatchedScan()
+            throws IOException {
+        int expired = 2 * SkipBudget.MIN_RUN;
+        List<NewEvent> transaction = new ArrayList<>();
+        transaction.add(NewEvent.of("live", "E", ""));
+        transaction.addAll(Collections.nCopies(expired, NewEvent.of("old", "E", "")));
+        transaction.add(NewEvent.of("live", "E", "x".repeat(40_000)));
+        EventStore full = stores.getLast();
+        full.append(STREAM.defaultPartitionKey(), transaction);
+        long end = (long) EVENTS + transaction.size();
+        NewEvent tombstone = ExpiryOrders.prefix(partitionId, "old", List.of(), 0, end);
+        full.append(Erasure.keyOf(partitionId), List.of(tombstone));
+        EventReader batching = reader().batching();
+        batching.prefetch(
+                Stream.of(PartitionScan.of(partitionId, EVENTS, end + 1)), 10, IndexQuery.ALL);
+        List<Long> sequences = new ArrayList<>();
+        SkipBudget skips = new SkipBudget();
+
+        var _ =
+                batching.scanPartition(
+                        partitionId,
+                        ScanRange.ascending(EVENTS, end),
+                        2,
+                        end + 1,
+                        new PausingVisitor(
+                                event -> sequences.add(event.partitionSequence()), skips));
+
+        assertThat(sequences).containsExactly((long) EVENTS, end - 1);
+        assertThat(skips.isSpent()).isFalse();
+    }
+
     /** Appends events and their tombstone to the partition, and returns its end. */
     private long appendExpiredEvents(int count) throws IOException {
         EventStore full = stores.getLast();
