@@ -88,7 +88,7 @@ final class RetryLag {
     private long count(StreamCursorFinder finder, long checkpoint) throws IOException {
         PartitionKey key = finder.impliedKey();
         if (key == null || finder.lastVersion(key) < 0) {
-            key = finder.searchKey(finder.stream().sequence() + 1, _ -> true);
+            key = finder.searchKey(finder.stream().sequence() + 1, _ -> true, _ -> {});
         }
         if (key == null) {
             return 1;

@@ -10,7 +10,10 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.PausingVisitor;
+import io.sierra.storage.read.internal.SkipBudget;
 import java.io.IOException;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,12 +43,19 @@ public record StreamCursorFinder(
      * to the cursor, unless the stream has been trimmed.
      *
      * @param others receives the events of other streams, and returns false to end the search
+     * @param onPause receives the sequence at which the search has ended among expired events
      * @return null if the search has found none of the stream's events before {@code end}
      */
-    public @Nullable PartitionKey searchKey(long end, EventVisitor others) throws IOException {
+    public @Nullable PartitionKey searchKey(long end, EventVisitor others, LongConsumer onPause)
+            throws IOException {
         KeySearch search = new KeySearch(StreamId.of(stream.id()), others);
+        SkipBudget skips = new SkipBudget();
         long from = Math.max(0, stream.sequence() - 1);
         while (search.continues && from != ScanRange.NO_MORE && from < end) {
+            if (skips.isSpent()) {
+                onPause.accept(from);
+                break;
+            }
             long count = Math.max(2, from - stream.sequence());
             from =
                     reader.scanPartition(
@@ -53,7 +63,7 @@ public record StreamCursorFinder(
                             ScanRange.ascending(from, end - 1),
                             count,
                             watermark,
-                            search);
+                            new PausingVisitor(search, skips));
         }
         return search.key;
     }

@@ -74,7 +74,7 @@ final class FailedStreamReader {
                 return;
             }
         }
-        PartitionKey chosen = finder.searchKey(end, this::skip);
+        PartitionKey chosen = finder.searchKey(end, this::skip, this::pauseAt);
         if (chosen != null) {
             readWith(chosen);
         }
@@ -153,6 +153,11 @@ final class FailedStreamReader {
         batch.onSkippedEvent();
         hasStopped = batch.isFull();
         return !hasStopped;
+    }
+
+    private void pauseAt(long sequence) {
+        next = Math.max(next, sequence);
+        hasStopped = true;
     }
 
     private void reportProgress() {

@@ -11,9 +11,9 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
-import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStream.Attempts;
 import io.sierra.server.groups.internal.FailedStream.State;
+import io.sierra.server.groups.internal.FailedStream;
 import io.sierra.server.groups.internal.FailedStreams;
 import io.sierra.server.groups.internal.RetriedEvent;
 import io.sierra.server.groups.internal.StreamCursorFinder;
@@ -22,8 +22,12 @@ import io.sierra.server.groups.internal.delivery.RetryOffer.Load;
 import io.sierra.server.groups.internal.delivery.RetryReader.Batch;
 import io.sierra.server.testing.ManualClock;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.internal.SkipBudget;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,9 +62,13 @@ final class RetryReaderTest {
         node = LocalNode.open(NodeOptions.in(directory).withStore(store));
         for (String id : LOG) {
             PartitionKey key = id.equals("客户") ? CHOSEN_KEY : StreamId.of(id).defaultPartitionKey();
-            var append = new Command.AppendMany(key, List.of(NewEvent.of(id, "E", "")), List.of());
-            assertThat(BlockingAppend.to(node, append)).isInstanceOf(AppendResult.Appended.class);
+            append(key, List.of(NewEvent.of(id, "E", "")));
         }
+    }
+
+    private static void append(PartitionKey key, List<NewEvent> events) {
+        var append = new Command.AppendMany(key, events, List.of());
+        assertThat(BlockingAppend.to(node, append)).isInstanceOf(AppendResult.Appended.class);
     }
 
     @AfterAll
@@ -219,12 +227,35 @@ final class RetryReaderTest {
     }
 
     @Test
+    void searchForAChosenKey_pausesAmongManyExpiredEvents_andContinues() throws IOException {
+        long first = LOG.size();
+        int expired = SkipBudget.SLICE_STEPS + 1_000;
+        for (int i = 0; i < expired / 1_000; i++) {
+            append(CHOSEN_KEY, Collections.nCopies(1_000, NewEvent.of("old", "E", "")));
+        }
+        long last = first + expired;
+        append(CHOSEN_KEY, List.of(NewEvent.of("late", "E", "")));
+        append(Erasure.keyOf(0), List.of(ExpiryOrders.prefix(0, "old", List.of(), first, last)));
+        end = last + 2;
+        FailedStream stream = delayed("a", 1, 0);
+        add(new FailedStream("late", 0, first + 1, 1, State.DELAYED, 0, stream.attempts()));
+
+        Batch batch = read(9, Load.IDLE);
+
+        long paused = first + SkipBudget.SLICE_STEPS;
+        assertThat(batch.events()).isEmpty();
+        assertThat(batch.skipped()).extracting(StreamProgress::next).containsExactly(paused);
+        add(new FailedStream("late", 0, paused, 1, State.DELAYED, 0, stream.attempts()));
+        assertThat(sequencesOf(read(9, Load.IDLE))).containsExactly(last);
+    }
+
+    @Test
     void finder_searchesTheKeyWithinItsBounds_andLowersAReusedVersion() throws IOException {
         var finder = new StreamCursorFinder(node, node.reader(), 0, resuming("客户", 8, 50), end);
 
-        assertThat(finder.searchKey(end, _ -> true)).isEqualTo(CHOSEN_KEY);
-        assertThat(finder.searchKey(end, _ -> false)).isNull();
-        assertThat(finder.searchKey(8, _ -> true)).isNull();
+        assertThat(finder.searchKey(end, _ -> true, _ -> {})).isEqualTo(CHOSEN_KEY);
+        assertThat(finder.searchKey(end, _ -> false, _ -> {})).isNull();
+        assertThat(finder.searchKey(8, _ -> true, _ -> {})).isNull();
         assertThat(finder.safeVersion(CHOSEN_KEY)).isOne();
     }
 }
