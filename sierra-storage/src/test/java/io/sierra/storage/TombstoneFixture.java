@@ -132,6 +132,15 @@ final class TombstoneFixture implements AutoCloseable {
         settle();
     }
 
+    /** Like {@link #pass}, but runs only compaction, which stops when it needs other tasks. */
+    void passWithCompactionOnly(long millis) throws IOException {
+        clock.addAndGet(millis);
+        bucket.runMaintenance();
+        for (int step = 0; background.stepRebuilding(); step++) {
+            assertThat(step).isLessThan(SETTLE_LIMIT);
+        }
+    }
+
     /** Compacts until no tombstone is in effect. */
     void compactAll() throws IOException {
         for (int round = 0; bucket.hasErasures(); round++) {

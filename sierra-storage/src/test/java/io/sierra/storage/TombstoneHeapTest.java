@@ -14,6 +14,7 @@ import io.sierra.storage.bucket.EraseNotes;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.StreamRange;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.RandomTestSeeds;
@@ -175,6 +176,7 @@ final class TombstoneHeapTest {
             node.pass(SECOND);
 
             assertThat(node.store.eraseStatus(null).problem()).isNotNull();
+            assertThat(node.store.eraseStatus(cart(CARTS - 1)).problem()).isNotNull();
             assertThat(node.pending()).isEqualTo(CARTS);
             assertThat(node.tombstonesInHeap()).isLessThanOrEqualTo(FITTING);
             assertThat(node.bucket.isMakingRoomForTombstones()).isFalse();
@@ -214,6 +216,23 @@ final class TombstoneHeapTest {
             assertThat(recordedProgress()).isZero();
             node.pass(SECOND);
             assertThat(recordedProgress()).isEqualTo(CARTS + 1);
+        }
+    }
+
+    @Test
+    void restartDuringCompaction_listsNoDeletedStream() throws IOException {
+        try (TombstoneFixture node = machine.start(AMPLE_BYTES)) {
+            node.deleteCarts(0, CARTS);
+            int uncompacted = DiskContentSearcher.in(disk, "secret").size();
+            node.passWithCompactionOnly(HOUR);
+            assertThat(DiskContentSearcher.in(disk, "secret")).hasSizeLessThan(uncompacted);
+        }
+
+        try (TombstoneFixture node = machine.start(AMPLE_BYTES)) {
+            StreamRange carts = new StreamRange("cart-".getBytes(UTF_8), new byte[0]);
+            long[] watermarks = {node.store.reader().watermark(0)};
+            assertThat(node.store.reader().listStreams(carts, 10, watermarks).streams()).isEmpty();
+            assertThat(recordedProgress()).isZero();
         }
     }
 

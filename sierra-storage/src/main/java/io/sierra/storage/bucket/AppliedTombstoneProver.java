@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.index.BucketIndex;
@@ -39,6 +40,9 @@ final class AppliedTombstoneProver implements AutoCloseable {
     /** The segments of which cold storage may still have an older copy. */
     private final BitSet unsettled = new BitSet();
 
+    /** The result of {@link #isCompactionUnfinished}; null until the first proof. */
+    private @Nullable Boolean isUnfinished;
+
     /** Creates a prover; {@code damage} returns why a partition is offline, or null. */
     AppliedTombstoneProver(
             int bucketId,
@@ -59,6 +63,9 @@ final class AppliedTombstoneProver implements AutoCloseable {
             return false; // no index lists the events of a prefix
         }
         try {
+            if (isCompactionUnfinished()) {
+                return false;
+            }
             for (Erasure part : tombstone.byStream()) {
                 if (!isAppliedToStream(part)) {
                     return false;
@@ -68,6 +75,17 @@ final class AppliedTombstoneProver implements AutoCloseable {
         } catch (IOException _) {
             return false; // compaction will report the error
         }
+    }
+
+    /**
+     * After an interrupted compaction, the catalogue still lists events that no frame holds. Only
+     * their tombstones hide these events, and make compaction finish its work.
+     */
+    private boolean isCompactionUnfinished() throws IOException {
+        if (isUnfinished == null) {
+            isUnfinished = Catalogue.hasExpiryDeltas(files.device(), files.storeId(), bucketId);
+        }
+        return isUnfinished;
     }
 
     private boolean isAppliedToStream(Erasure part) throws IOException {

@@ -22,6 +22,7 @@ final class EraseStatusReporter {
     private final @Nullable String problem;
 
     private int count;
+    private boolean hasQueued;
     private long oldestNanos = Long.MAX_VALUE;
     private @Nullable String blockReason;
 
@@ -41,6 +42,9 @@ final class EraseStatusReporter {
             countAll();
         } else {
             countTombstonesOf(streamId);
+        }
+        if (blockReason == null && hasQueued) {
+            blockReason = waiting.blockReasonOfExcess();
         }
         return count == 0
                 ? EraseStatus.NOTHING
@@ -70,7 +74,7 @@ final class EraseStatusReporter {
         StreamId snapshots = SnapshotStreamNaming.of(stream);
         Set<StreamId> streams = snapshots == null ? Set.of(stream) : Set.of(stream, snapshots);
         // The excess comes first, because tombstones move from there to the heap.
-        waiting.excess().forEachQueuedAbout(stream, this::count);
+        waiting.excess().forEachQueuedAbout(stream, this::countQueued);
         if (snapshots != null) {
             countQueuedNaming(Set.of(snapshots));
         }
@@ -92,7 +96,7 @@ final class EraseStatusReporter {
                             stream,
                             tombstone -> {
                                 if (tombstone.streamId().equals(stream)) {
-                                    count(tombstone);
+                                    countQueued(tombstone);
                                 }
                             });
         }
@@ -102,6 +106,11 @@ final class EraseStatusReporter {
         List<Erasure> matching = tombstones.stream().filter(filter).toList();
         matching.forEach(this::count);
         blockReason = waiting.blockReasonOf(matching);
+    }
+
+    private void countQueued(Erasure tombstone) {
+        hasQueued = true;
+        count(tombstone);
     }
 
     private void count(Erasure tombstone) {

@@ -429,6 +429,13 @@ final class PendingTombstones {
         return reason;
     }
 
+    /** Returns why the excess cannot advance, if corruption blocks every tombstone in the heap. */
+    synchronized @Nullable String blockReasonOfExcess() {
+        return blockReasons.size() < waiting.size()
+                ? null
+                : blockReasons.values().stream().findFirst().orElse(null);
+    }
+
     /** Returns true if {@link #rebalance} has work to do. */
     synchronized boolean needsRebalancing(long nowMillis) {
         return canRemoveApplied(nowMillis) || canLoadExcess() || excess.hasObsoleteFile(nowMillis);
