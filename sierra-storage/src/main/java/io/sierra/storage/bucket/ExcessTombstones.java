@@ -133,6 +133,15 @@ final class ExcessTombstones implements Erasures.Overflow, AutoCloseable {
                 });
     }
 
+    /** Deletes the file that a crash has left between the writing and the mapping of a block. */
+    void deleteLeftOver() {
+        try {
+            device.delete(path);
+        } catch (IOException _) {
+            // The file is harmless, and the next block replaces it.
+        }
+    }
+
     private ScratchSpace newSpace() {
         return new ScratchSpace(device, path, blockBytes);
     }

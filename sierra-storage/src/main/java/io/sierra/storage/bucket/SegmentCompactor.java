@@ -196,6 +196,7 @@ final class SegmentCompactor implements AutoCloseable {
                 files.features().has(Features.ERASURES) || files.features().has(Features.EXPIRED);
         if (hasTombstones) {
             replacer.deleteLeftOver();
+            waiting.excess().deleteLeftOver();
         } else if (!files.features().has(Features.REPLICAS)) {
             return; // only replicas of older releases write tombstones without the feature
         }
