@@ -12,6 +12,9 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.TombstoneFixture.Machine;
 import io.sierra.storage.bucket.EraseNotes;
 import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.internal.RedirectedDevice;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.storage.read.StreamRange;
@@ -23,6 +26,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -80,6 +84,20 @@ final class TombstoneHeapTest {
             node.pass(HOUR);
             assertThat(node.bucket.hasErasures()).isFalse();
         }
+    }
+
+    @Test
+    void startup_deletesTheBlockThatACrashHasLeft() throws IOException {
+        try (TombstoneFixture node = machine.start(AMPLE_BYTES)) {
+            node.store.append(TestEventFactory.event(cart(0).toString(), "secret"));
+            node.store.trimAll(cart(0));
+        }
+        String block = SegmentId.bucketDirectory(0) + "/tombstones.tmp";
+        disk.create(block).close();
+
+        machine.start(AMPLE_BYTES).close();
+
+        assertThat(disk.exists(block)).isFalse();
     }
 
     @Test
@@ -234,6 +252,24 @@ final class TombstoneHeapTest {
             assertThat(node.store.reader().listStreams(carts, 10, watermarks).streams()).isEmpty();
             assertThat(recordedProgress()).isZero();
         }
+    }
+
+    @Test
+    void verify_doesNotOpenASegmentForEachDeletedStream() throws IOException {
+        deleteCarts(machine, /* compacts= */ true);
+        AtomicInteger opened = new AtomicInteger();
+        Device counting =
+                new RedirectedDevice(disk, path -> path) {
+                    @Override
+                    public DeviceFile openForReading(String path) throws IOException {
+                        opened.addAndGet(path.endsWith("data.evts") ? 1 : 0);
+                        return super.openForReading(path);
+                    }
+                };
+
+        assertThat(CheckFindingRecorder.ofVerify(counting).findings).isEmpty();
+
+        assertThat(opened.get()).isLessThan(CARTS / 2);
     }
 
     /** A leader strips an event once it has the tombstone, even if it has sent earlier events. */

@@ -234,7 +234,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
         sources.forEachStream(gaps, listener::read);
         gaps.endStream();
         sources.forEachEqualId(this::checkPair, listener::read);
-        return gaps.streams;
+        return gaps.streams.count();
     }
 
     /** Notes the newest segments' missing indexes, which may simply not be written yet. */
@@ -257,7 +257,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
     /** Counts the streams and finds gaps in their versions across all segments. */
     private final class VersionGapFinder implements Sources.StreamVisitor {
         private final LogFindingCollector logs;
-        private long streams;
+        private final LiveStreamCounter streams = new LiveStreamCounter(files, bucketId);
         private long keyHigh;
         private long keyLow;
         private long next;
@@ -290,16 +290,10 @@ final class SegmentIndexVerifier implements AutoCloseable {
             if (lastLocation == FrameLocation.NONE) {
                 return;
             }
-            StreamKey key = new StreamKey(keyHigh, keyLow);
-            Function<FrameReader, @Nullable Boolean> isLast =
-                    event ->
-                            event.streamVersion() == next - 1
-                                    && !event.isExpired()
-                                    && StreamKey.of(event.streamId(), event.partitionId())
-                                            .equals(key);
-            if (!gone.mayHaveDeadKeys(FrameLocation.segmentNumber(lastLocation))
-                    || eventsAt(lastLocation, isLast).contains(true)) {
-                streams++;
+            if (gone.mayHaveDeadKeys(FrameLocation.segmentNumber(lastLocation))) {
+                streams.addIfLive(new StreamKey(keyHigh, keyLow), next - 1, lastLocation);
+            } else {
+                streams.addLive();
             }
         }
 
