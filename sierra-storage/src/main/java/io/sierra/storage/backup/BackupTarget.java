@@ -36,10 +36,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -108,6 +106,7 @@ public final class BackupTarget implements AutoCloseable {
     private static final int HEAP_BYTES_PER_TOMBSTONE = 2_048;
 
     private final Device device;
+    private @Nullable ManifestCache sharedManifests;
     private final boolean isRestore;
     private Predicate<SegmentCopy> needsChecksum = _ -> true;
     private int maxTombstones = (int) (HeapPlan.CURRENT.heapBytes() / HEAP_BYTES_PER_TOMBSTONE);
@@ -288,16 +287,30 @@ public final class BackupTarget implements AutoCloseable {
                 : cause;
     }
 
+    /** Reuses the manifests that an earlier view of the same target has parsed. */
+    @Internal
+    public void useManifestCache(ManifestCache cache) throws IOException {
+        cache.retainOnly(
+                ids().stream()
+                        .map(id -> device.describe(manifestPath(id)))
+                        .collect(Collectors.toSet()));
+        sharedManifests = cache;
+    }
+
+    /** Without a shared cache, nothing stays in memory after a call. */
+    private ManifestCache manifestCache() {
+        return sharedManifests == null ? new ManifestCache() : sharedManifests;
+    }
+
     public Contents contents() throws IOException {
-        Map<SegmentCopy, SegmentCopy> shared = new HashMap<>(); // saves memory
+        ManifestCache cache = manifestCache();
         List<BackupManifest> readable = new ArrayList<>();
         List<String> problems = new ArrayList<>();
         for (String name : device.list(MANIFESTS)) {
             if (name.endsWith(MANIFEST_SUFFIX)) {
+                String path = MANIFESTS + "/" + name;
                 try {
-                    readable.add(
-                            read(MANIFESTS + "/" + name)
-                                    .mapSegments(copy -> shared.computeIfAbsent(copy, _ -> copy)));
+                    readable.add(cache.parse(AtomicFile.read(device, path), device.describe(path)));
                 } catch (UnreachableException e) {
                     throw e;
                 } catch (IOException e) {
@@ -361,7 +374,7 @@ public final class BackupTarget implements AutoCloseable {
         String path = manifestPath(ids.getLast());
         byte[] json = AtomicFile.read(device, path);
         try {
-            return BackupManifest.parse(json, device.describe(path));
+            return manifestCache().parse(json, device.describe(path));
         } catch (IOException e) {
             throw new DamagedTargetException(e);
         }
@@ -524,7 +537,12 @@ public final class BackupTarget implements AutoCloseable {
      * @throws IOException if a manifest is unreadable; its files are unknown, so nothing is removed
      */
     public List<String> prune(OptionalInt keep) throws IOException {
-        Contents contents = contents();
+        return prune(contents(), keep);
+    }
+
+    /** Like {@link #prune(OptionalInt)}, given the contents that were read under the lock. */
+    @Internal
+    public List<String> prune(Contents contents, OptionalInt keep) throws IOException {
         if (!contents.problems().isEmpty()) {
             throw new IOException("no backups were removed: " + contents.problems().getFirst());
         }
@@ -661,9 +679,9 @@ public final class BackupTarget implements AutoCloseable {
 
     private void removeUnneeded(List<BackupManifest> manifests) throws IOException {
         Set<String> needed = new HashSet<>();
-        for (BackupManifest manifest : manifests) {
-            manifest.segments().forEach(copy -> needed.addAll(filesOf(copy)));
-        }
+        Set<SegmentCopy> copies = new HashSet<>();
+        manifests.forEach(manifest -> copies.addAll(manifest.segments()));
+        copies.forEach(copy -> needed.addAll(filesOf(copy)));
         for (String name : device.list(MANIFESTS)) {
             if (name.endsWith(AtomicFile.TEMPORARY_SUFFIX)) {
                 device.delete(MANIFESTS + "/" + name);

@@ -1,5 +1,6 @@
 package io.sierra.storage.backup.internal.delta;
 
+import io.sierra.storage.backup.ManifestCache;
 import io.sierra.storage.backup.Backup;
 import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
@@ -36,6 +37,7 @@ final class BaseMaintenance {
     private final FollowOptions options;
     private final InstantSource clock;
     private final Consumer<String> report;
+    private final ManifestCache manifests = new ManifestCache();
 
     /** The day of the last verification of checksums, or -1 before the first. */
     private long scrubbedDay = -1;
@@ -115,6 +117,7 @@ final class BaseMaintenance {
 
     private void checkFoldAndPrune(DeltaHeader checkpoint, DeltaHeader last) throws IOException {
         try (BackupTarget target = location.view()) {
+            target.useManifestCache(manifests);
             BackupManifest base = target.newestBase();
             checkSegments(target, base);
             long first = BackupId.deltaOf(base.id());
@@ -243,9 +246,10 @@ final class BaseMaintenance {
             target.remove(id);
             report.accept("removed backup " + id);
         }
-        List<String> unreadable = target.contents().problems();
+        BackupTarget.Contents contents = target.contents();
+        List<String> unreadable = contents.problems();
         if (unreadable.isEmpty()) {
-            var _ = target.prune(OptionalInt.empty());
+            var _ = target.prune(contents, OptionalInt.empty());
         } else {
             report.accept(
                     "note: no segments are deleted until this backup is removed: "

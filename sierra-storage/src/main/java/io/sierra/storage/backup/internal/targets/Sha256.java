@@ -30,7 +30,7 @@ public final class Sha256 {
     /** Hashes the start of a file. */
     public static String of(DeviceFile file, long lengthBytes) throws IOException {
         Sha256 sha = new Sha256();
-        ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
+        ByteBuffer chunk = ByteBuffer.allocate(Math.clamp(lengthBytes, 0, CHUNK_BYTES));
         for (long offset = 0; offset < lengthBytes; offset += CHUNK_BYTES) {
             file.read(
                     chunk.clear().limit((int) Math.min(CHUNK_BYTES, lengthBytes - offset)), offset);
