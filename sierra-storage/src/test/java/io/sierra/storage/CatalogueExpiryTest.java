@@ -112,6 +112,23 @@ final class CatalogueExpiryTest {
         }
     }
 
+    /** The directory has a file for each segment, so a listing is slow in an old store. */
+    @Test
+    void laterCompaction_doesNotListTheDirectory() throws IOException {
+        try (ExpiryFixture fixture = withTombstones(1)) {
+            fixture.compactAll();
+            fixture.trim("t-größe", 10);
+            fixture.settle();
+            fixture.device.faults().failAt(DiskFaultInjector.Operation.LIST, CATALOGUE);
+
+            fixture.compactAll();
+
+            assertThat(fixture.device.faults().hits()).isZero();
+            fixture.device.faults().heal();
+            fixture.compareAll();
+        }
+    }
+
     @Test
     void failingWrites_delayCompactionUntilTheDiskRecovers() throws IOException {
         for (int steps = 0; steps < 12; steps += 2) {

@@ -1,5 +1,9 @@
 package io.sierra.storage.catalogue;
 
+import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
+import java.util.HashSet;
+import java.util.Set;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.index.WritePace;
 import io.sierra.storage.io.Device;
@@ -31,6 +35,12 @@ final class ExpiryDeltaStore {
     private final Device device;
     private final UUID storeId;
     private final int bucketId;
+
+    /**
+     * The deltas on disk, or null at first and after a failure. Listing the directory each time
+     * would take longer with every segment, because each has a selection file there.
+     */
+    private @Nullable Set<DeltaId> known;
 
     /** Identifies a delta; {@code before} counts the segment's previously expired events. */
     record DeltaId(int segment, long before) {}
@@ -69,34 +79,68 @@ final class ExpiryDeltaStore {
             CatalogueRow count = rows.cursor().next();
             if (count == null) continue;
             DeltaId id = new DeltaId(segment, before);
-            new CatalogueFileWriter(device, cancelled)
-                    .write(fileId(id), pathOf(id), rows.cursor(), () -> WritePace.STEADY);
+            write(id, rows.cursor(), cancelled);
             before += count.value(0);
         }
         return expired;
     }
 
+    private void write(DeltaId id, RowCursor rows, BooleanSupplier cancelled) throws IOException {
+        try {
+            new CatalogueFileWriter(device, cancelled)
+                    .write(fileId(id), pathOf(id), rows, () -> WritePace.STEADY);
+        } catch (IOException | RuntimeException | Error e) {
+            forget(); // the file may exist
+            throw e;
+        }
+        updateKnown(ids -> ids.add(id));
+    }
+
+    private synchronized void updateKnown(Consumer<Set<DeltaId>> change) {
+        if (known != null) change.accept(known);
+    }
+
+    private synchronized void forget() {
+        known = null;
+    }
+
     /** Returns all deltas, in the order in which they must be applied. */
-    List<DeltaId> list() throws IOException {
-        return device.list(CatalogueFileId.directory(bucketId)).stream()
-                .map(NAME::matcher)
-                .filter(Matcher::matches)
-                .filter(name -> Long.parseLong(name.group(1)) <= Integer.MAX_VALUE)
-                .map(name ->
-                        new DeltaId(Integer.parseInt(name.group(1)), Long.parseLong(name.group(2))))
+    synchronized List<DeltaId> list() throws IOException {
+        if (known == null) known = new HashSet<>(listDirectory());
+        return known.stream()
                 .sorted(
                         Comparator.comparingInt(DeltaId::segment)
                                 .thenComparingLong(DeltaId::before))
                 .toList();
     }
 
+    private List<DeltaId> listDirectory() throws IOException {
+        return device.list(CatalogueFileId.directory(bucketId)).stream()
+                .map(NAME::matcher)
+                .filter(Matcher::matches)
+                .filter(name -> Long.parseLong(name.group(1)) <= Integer.MAX_VALUE)
+                .map(name ->
+                        new DeltaId(Integer.parseInt(name.group(1)), Long.parseLong(name.group(2))))
+                .toList();
+    }
+
     CatalogueFile open(DeltaId id) throws IOException {
-        return CatalogueFile.open(device, fileId(id), pathOf(id));
+        try {
+            return CatalogueFile.open(device, fileId(id), pathOf(id));
+        } catch (IOException e) {
+            forget(); // the file may be missing
+            throw e;
+        }
     }
 
     void delete(List<DeltaId> ids) throws IOException {
-        for (DeltaId id : ids) device.delete(pathOf(id));
+        for (DeltaId id : ids) delete(id);
         if (!ids.isEmpty()) device.syncDirectory(CatalogueFileId.directory(bucketId));
+    }
+
+    private synchronized void delete(DeltaId id) throws IOException {
+        device.delete(pathOf(id));
+        updateKnown(ids -> ids.remove(id));
     }
 
     private CatalogueFileId fileId(DeltaId id) {
