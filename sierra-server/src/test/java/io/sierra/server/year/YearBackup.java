@@ -1,0 +1,105 @@
+package io.sierra.server.year;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.server.cli.CommandLineResult;
+import io.sierra.server.cli.transfer.Credentials;
+import io.sierra.server.cli.transfer.RemoteServer;
+import io.sierra.server.cli.transfer.RemoteStore;
+import io.sierra.server.config.HostAndPort;
+import io.sierra.server.retention.RetentionOptions;
+import io.sierra.server.testing.RealServer;
+import io.sierra.storage.backup.BackupListener;
+import io.sierra.storage.backup.internal.FollowOptions;
+import io.sierra.storage.backup.internal.delta.ContinuousBackup;
+import io.sierra.storage.backup.internal.targets.TargetLocation;
+import io.sierra.storage.deadline.internal.DeadlineOptions;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** A continuous backup that keeps a week, as {@code backup --follow --keep-days} does. */
+final class YearBackup {
+    private static final BackupListener STRICT =
+            new BackupListener() {
+                @Override
+                public void incomplete(String problem) {
+                    throw new AssertionError(problem);
+                }
+
+                @Override
+                public void notReused(String problem) {
+                    throw new AssertionError(problem);
+                }
+            };
+
+    private final Path home;
+    private final ContinuousBackup backup;
+
+    YearBackup(Path home, Plan plan, InstantSource clock) throws IOException {
+        this.home = home;
+        FollowOptions options =
+                new FollowOptions(
+                        Optional.of(Duration.ofDays(plan.weekDays())),
+                        /* foldBytes= */ OptionalLong.empty(),
+                        /* takesOver= */ false,
+                        /* skipsChecksums= */ false);
+        backup =
+                new ContinuousBackup(
+                        TargetLocation.ofDirectory(home.resolve("backup")),
+                        options,
+                        clock,
+                        _ -> {});
+    }
+
+    /** Adds a recovery point, and then checks, folds and prunes the target if that is due. */
+    void advance(InetSocketAddress node) throws Exception {
+        RemoteServer server =
+                new RemoteServer(
+                        new HostAndPort(node.getAddress().getHostAddress(), node.getPort()),
+                        Credentials.of(/* user= */ null, Map.of()),
+                        /* tls= */ null);
+        Meter.onOtherThread(() -> {
+            try (RemoteStore source = new RemoteStore(server)) {
+                var _ = backup.advance(source.cut().store(), source.history(), source, STRICT);
+                assertThat(backup.maintain(Runnable::run, STRICT)).isTrue();
+            }
+        });
+    }
+
+    /** Verifies the day's share of the target's files, which the next fold would otherwise do. */
+    void scrub() throws Exception {
+        Meter.onOtherThread(() -> assertThat(backup.maintain(Runnable::run, STRICT)).isTrue());
+    }
+
+    void restore() throws Exception {
+        Meter.onOtherThread(() -> {
+            CommandLineResult result =
+                    CommandLineResult.of(home, "restore", "backup", "--dir", "restored", "--drill");
+            assertThat(result.exitCode()).as(result.err()).isZero();
+        });
+    }
+
+    /**
+     * Starts a server on the restored store, which changes no event. It fires no deadlines, and its
+     * clock is the system's, so that retention waits for a confirmation of the date.
+     */
+    RealServer startRestored() throws IOException {
+        return RealServer.with(
+                YearCluster.STORE,
+                home.resolve("restored"),
+                settings -> {
+                    settings.deadlines = DeadlineOptions.DEFAULT.withEnabled(false);
+                    settings.retention = RetentionOptions.DEFAULT;
+                });
+    }
+
+    void deleteRestored() throws IOException {
+        Directories.delete(home.resolve("restored"));
+    }
+}
