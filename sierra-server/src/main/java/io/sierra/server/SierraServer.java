@@ -1,6 +1,5 @@
 package io.sierra.server;
 
-import io.sierra.server.internal.ConsumerClock;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.sierra.cluster.Node;
@@ -18,6 +17,7 @@ import io.sierra.server.groups.Groups;
 import io.sierra.server.info.InfoReport;
 import io.sierra.server.info.ServerFacts;
 import io.sierra.server.info.ServerMetrics;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.internal.StateBudget;
 import io.sierra.server.retention.Retention;
 import io.sierra.server.retention.RetentionOptions;

@@ -1,6 +1,5 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.protocol.internal.Internal;
 import io.sierra.cluster.internal.LegacyAppendAdapter;
 import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.Member;
@@ -9,6 +8,7 @@ import io.sierra.cluster.partition.internal.ForcedVoters;
 import io.sierra.cluster.partition.internal.LogReport;
 import io.sierra.cluster.transport.SendRound;
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AnsweredSinks;

@@ -1,6 +1,5 @@
 package io.sierra.cluster.writers;
 
-import io.sierra.cluster.replica.ReplicaAgent;
 import io.sierra.cluster.ClusterOptions;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ConsistentSnapshot;
@@ -18,6 +17,7 @@ import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.cluster.replica.PartitionTable;
+import io.sierra.cluster.replica.ReplicaAgent;
 import io.sierra.cluster.subscription.Connectivity;
 import io.sierra.cluster.transport.PeerTransport;
 import io.sierra.cluster.writers.internal.clone.CloneService;

@@ -1,9 +1,9 @@
 package io.sierra.server.groups;
 
-import io.sierra.storage.read.EventReader;
-import io.sierra.protocol.id.PartitionKey;
 import io.sierra.cluster.Node;
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.lang.ref.SoftReference;
 import java.util.Collections;

@@ -2,7 +2,6 @@ package io.sierra.server.groups;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.sierra.storage.read.internal.FirstEvent;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.PartitionKey;
@@ -11,6 +10,7 @@ import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.CheckpointStreamNaming;
+import io.sierra.storage.read.internal.FirstEvent;
 import io.sierra.storage.read.internal.StreamTrimOperation;
 import java.io.IOException;
 import java.util.Set;

@@ -3,7 +3,6 @@ package io.sierra.server.groups;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
@@ -18,6 +17,7 @@ import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.internal.StateBudget;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.read.EraseOrder;
+import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.internal.EventViews;
 import io.sierra.storage.read.internal.FirstEvent;

@@ -1,8 +1,8 @@
 package io.sierra.server.retention;
 
-import io.sierra.server.internal.ConsumerClock;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.internal.StreamCursor;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ListedStream;

@@ -2,8 +2,6 @@ package io.sierra.server.retention;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.membership.Capability;
 import io.sierra.cluster.membership.internal.TopologyAdmin;
@@ -27,6 +25,8 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Trims all records of deleted consumer groups from the partitions that this node leads. A stream

@@ -1,9 +1,9 @@
 package io.sierra.server.retention;
 
-import io.sierra.server.internal.ConsumerClock;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.server.groups.PositionStreams;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.internal.StreamCursor;
 import io.sierra.storage.Features;
 import io.sierra.storage.read.ListedStream;

@@ -1,13 +1,12 @@
 package io.sierra.server.retention;
 
-import io.sierra.server.internal.ConsumerClock;
-import java.util.concurrent.CompletableFuture;
-import io.sierra.protocol.internal.Internal;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.retention.internal.PolicyPreview;
 import io.sierra.server.retention.internal.PolicyVisibility;
 import io.sierra.server.streams.StreamGroups;
@@ -22,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,5 @@
 package io.sierra.server.streams;
 
-import io.sierra.storage.read.ListedStream;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.membership.Capability;
@@ -15,6 +14,7 @@ import io.sierra.server.internal.StateBudget;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.streams.StreamGroupBudget.Purpose;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ListedStream;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.Comparator;

@@ -4,7 +4,6 @@ import static io.sierra.server.testing.RealCluster.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.internal.ConsumerClock;
 import io.sierra.cluster.BlockingAppend;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
@@ -13,6 +12,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.server.cli.CommandLineResult;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;

@@ -4,8 +4,8 @@ import static io.sierra.server.testing.RealCluster.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.cli.CommandLineResult;
+import io.sierra.server.internal.ConsumerClock;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;

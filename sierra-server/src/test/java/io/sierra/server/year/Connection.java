@@ -3,14 +3,14 @@ package io.sierra.server.year;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.reply.ErrorCode;
-import java.time.Duration;
-import java.util.concurrent.locks.LockSupport;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /** A client that retries after temporary errors. The words of a command are separated by spaces. */

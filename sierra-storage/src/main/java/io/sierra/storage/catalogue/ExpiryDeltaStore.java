@@ -1,9 +1,5 @@
 package io.sierra.storage.catalogue;
 
-import org.jspecify.annotations.Nullable;
-import java.util.function.Consumer;
-import java.util.HashSet;
-import java.util.Set;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.index.WritePace;
 import io.sierra.storage.io.Device;
@@ -11,12 +7,16 @@ import io.sierra.storage.read.FrameCursor;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores expiry deltas: files with the rows of the events that compaction removes from a segment. A

@@ -1,6 +1,5 @@
 package io.sierra.storage.backup.internal.delta;
 
-import io.sierra.storage.backup.ManifestCache;
 import io.sierra.storage.backup.Backup;
 import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
@@ -11,6 +10,7 @@ import io.sierra.storage.backup.DeltaChain;
 import io.sierra.storage.backup.DeltaCursor;
 import io.sierra.storage.backup.DeltaHeader;
 import io.sierra.storage.backup.DeltaLog;
+import io.sierra.storage.backup.ManifestCache;
 import io.sierra.storage.backup.RecoveryPoints;
 import io.sierra.storage.backup.internal.FollowOptions;
 import io.sierra.storage.backup.internal.targets.BackupId;
