@@ -107,6 +107,11 @@ public final class SteppedStore implements AutoCloseable {
                 .toList();
     }
 
+    /** Returns the names of the catalog's files. */
+    public List<String> catalogFiles() throws IOException {
+        return disk.list(CATALOGUE).stream().filter(name -> !name.endsWith(".sel")).toList();
+    }
+
     @Override
     public void close() throws IOException {
         store.close();

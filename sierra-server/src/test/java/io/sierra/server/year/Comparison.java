@@ -64,12 +64,11 @@ record Comparison(Plan plan, Map<Subject, Figures> young, Map<Subject, Figures> 
         if (metric == Metric.SEGMENTS || metric == Metric.DISK_BYTES) {
             return Double.POSITIVE_INFINITY; // tombstones and last versions stay
         }
-        if (subject.mayGrowWith == null) {
-            return MAX_GROWTH;
-        }
-        // A copy opens each segment, however few bytes remain in the segment.
-        Metric size = metric == Metric.OPENED_FILES ? Metric.SEGMENTS : subject.mayGrowWith;
-        return MAX_GROWTH * row(Subject.STORE, size).growth();
+        return MAX_GROWTH
+                * subject.mayGrowWith.stream()
+                        .mapToDouble(size -> row(Subject.STORE, size).growth())
+                        .max()
+                        .orElse(1);
     }
 
     /** Returns a Markdown table. */

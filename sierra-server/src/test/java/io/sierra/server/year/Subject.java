@@ -1,6 +1,6 @@
 package io.sierra.server.year;
 
-import org.jspecify.annotations.Nullable;
+import java.util.List;
 
 /** What the scenario compares between two days. */
 enum Subject {
@@ -10,28 +10,28 @@ enum Subject {
     IDLE_DAY("An idle day"),
     UPKEEP("A day's retention and compaction"),
     BACKUP("A day's backup"),
-    BACKUP_SCRUB("A day's scrub of the backup", Metric.DISK_BYTES),
+    BACKUP_SCRUB("A day's scrub of the backup", Metric.DISK_BYTES, Metric.SEGMENTS),
     APPENDS("A day's appends"),
     LOADS("A day's loads"),
     GROUPS("A day's consumers"),
     LISTINGS("Listings and counts"),
-    FIRST_PAGE("First page"),
-    FILTERED_FIRST_PAGE("First page with a filter"),
-    RESTORE("Restore", Metric.DISK_BYTES),
+    FIRST_PAGE("Ten first pages"),
+    FILTERED_FIRST_PAGE("Ten first pages with a filter"),
+    RESTORE("Restore", Metric.DISK_BYTES, Metric.SEGMENTS),
     RESTORED_STARTUP("Second startup after a restore", Metric.SEGMENTS),
-    REPLACED_DISK("Replaced disk", Metric.DISK_BYTES);
+    REPLACED_DISK("Replaced disk", Metric.DISK_BYTES, Metric.SEGMENTS);
 
     final String label;
 
-    /** The size of the {@link #STORE} with which the cost may grow, or null if it must not grow. */
-    final @Nullable Metric mayGrowWith;
+    /**
+     * The sizes of the {@link #STORE} with which the cost may grow. A copy opens and indexes each
+     * segment, however few bytes remain in the segment.
+     */
+    @SuppressWarnings("ImmutableEnumChecker") // the list is unmodifiable
+    final List<Metric> mayGrowWith;
 
-    Subject(String label) {
-        this(label, /* mayGrowWith= */ null);
-    }
-
-    Subject(String label, @Nullable Metric mayGrowWith) {
+    Subject(String label, Metric... mayGrowWith) {
         this.label = label;
-        this.mayGrowWith = mayGrowWith;
+        this.mayGrowWith = List.of(mayGrowWith);
     }
 }

@@ -29,6 +29,9 @@ final class YearScenario implements AutoCloseable {
 
     private static final int REQUEST_REPETITIONS = 3;
 
+    /** One page takes about as much CPU time as a measurement can resolve. */
+    private static final int FIRST_PAGES = 10;
+
     private final Plan plan;
     private final Meter meter = new Meter();
     private final SteppedClock clock;
@@ -87,7 +90,6 @@ final class YearScenario implements AutoCloseable {
 
     private void live(Connection store, int day) throws Exception {
         note(Subject.APPENDS, meter.settledCostOf(() -> shop.trade(store, day)));
-        note(Subject.LOADS, meter.costOf(() -> shop.load(store, day)));
         note(Subject.GROUPS, meter.costOf(() -> consumers.consume(store, day)));
         Figures morningBackup = meter.costOf(() -> backup.advance(cluster.address()));
         note(
@@ -101,12 +103,19 @@ final class YearScenario implements AutoCloseable {
         note(Subject.BACKUP_SCRUB, meter.costOf(backup::scrub));
         Figures eveningBackup = meter.costOf(() -> backup.advance(cluster.address()));
         note(Subject.BACKUP, morningBackup.plus(eveningBackup));
+        note(Subject.LOADS, meter.costOf(() -> shop.load(store, day)));
         if (plan.isAveraged(day)) {
             noteRequest(Subject.LISTINGS, () -> consumers.list(store));
-            noteRequest(Subject.FIRST_PAGE, () -> store.readFirstPage("COUNT 100"));
+            noteRequest(Subject.FIRST_PAGE, () -> readFirstPages(store, "COUNT 100"));
             noteRequest(
                     Subject.FILTERED_FIRST_PAGE,
-                    () -> store.readFirstPage("COUNT 100 STREAMPREFIX order-"));
+                    () -> readFirstPages(store, "COUNT 100 STREAMPREFIX order-"));
+        }
+    }
+
+    private static void readFirstPages(Connection store, String options) throws IOException {
+        for (int i = 0; i < FIRST_PAGES; i++) {
+            store.readFirstPage(options);
         }
     }
 
@@ -146,7 +155,7 @@ final class YearScenario implements AutoCloseable {
         Map<Subject, Figures> figures = new EnumMap<>(Subject.class);
         dailyCosts.forEach((subject, costs) -> figures.put(subject, Figures.meanOf(costs)));
         figures.put(Subject.PROCESS, meter.footprint());
-        figures.put(Subject.IDLE_DAY, meter.settledCostOf(this::passIdleDay));
+        figures.put(Subject.IDLE_DAY, passIdleDay());
         Map<String, List<StoredEvent>> events = verifyCluster();
         figures.put(Subject.STORE, cluster.size(count(events)));
         for (int i = 0; i < plan.repetitions(); i++) {
@@ -165,12 +174,17 @@ final class YearScenario implements AutoCloseable {
         return figures;
     }
 
-    private void passIdleDay() throws Exception {
-        backup.advance(cluster.address());
-        pass(LONG_STEP);
-        pass(SHORT_STEP);
-        backup.advance(cluster.address());
+    /** Returns the cost of a day without clients, except for the scrub of the backup. */
+    private Figures passIdleDay() throws Exception {
+        Figures day =
+                meter.settledCostOf(() -> {
+                    backup.advance(cluster.address());
+                    pass(LONG_STEP);
+                    pass(SHORT_STEP);
+                });
         model.endDay();
+        backup.scrub();
+        return day.plus(meter.costOf(() -> backup.advance(cluster.address())));
     }
 
     /** Restores the newest recovery point, which must have the given events. */

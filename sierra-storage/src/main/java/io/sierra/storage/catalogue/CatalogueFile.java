@@ -105,6 +105,10 @@ final class CatalogueFile extends RefCounted {
                 .sum();
     }
 
+    boolean hasExpiredEvents() {
+        return summaryRows.stream().anyMatch(row -> row.kind() == CatalogueRowKind.EXPIRED);
+    }
+
     /** Looks up rows in ascending key order, reading each block at most once. */
     final class RowFinder {
         private BlockCursor cursor = new BlockCursor(0);

@@ -10,8 +10,11 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -132,6 +135,23 @@ final class CatalogueFileSet implements AutoCloseable {
     List<CatalogueFileId> ids() {
         List<CatalogueFile> known = files;
         return known == null ? List.of() : upToGap(known).stream().map(CatalogueFile::id).toList();
+    }
+
+    /**
+     * Returns the files with expired events that are less than half as large as their successors.
+     * Merging each into its successor makes the number of files depend on the live rows.
+     */
+    Set<SegmentRange> shrunken() {
+        List<CatalogueFile> readable = upToGap(Objects.requireNonNullElse(files, List.of()));
+        Set<SegmentRange> shrunken = new HashSet<>();
+        for (int i = 0; i < readable.size() - 1; i++) {
+            CatalogueFile file = readable.get(i);
+            if (2 * file.header().blockCount() < readable.get(i + 1).header().blockCount()
+                    && file.hasExpiredEvents()) {
+                shrunken.add(file.id().segments());
+            }
+        }
+        return shrunken;
     }
 
     /** Returns true if a readable whole-segment file covers the segment. */

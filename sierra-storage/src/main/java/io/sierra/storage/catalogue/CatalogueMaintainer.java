@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -271,6 +272,11 @@ final class CatalogueMaintainer implements AutoCloseable {
                     .takeWhile(id -> !id.isPart())
                     .map(CatalogueFileId::segments)
                     .toList();
+        }
+
+        @Override
+        public Set<SegmentRange> shrunken() {
+            return files.shrunken();
         }
 
         @Override

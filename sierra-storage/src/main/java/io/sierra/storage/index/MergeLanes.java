@@ -1,10 +1,12 @@
 package io.sierra.storage.index;
 
+import io.sierra.protocol.internal.Internal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -27,6 +29,12 @@ public final class MergeLanes implements AutoCloseable {
     public interface Merged {
         /** Returns the ranges of whole-segment files, up to the first gap. Thread-safe. */
         List<SegmentRange> ranges();
+
+        /** Returns the files that expiry has left much smaller than their successors. */
+        @Internal
+        default Set<SegmentRange> shrunken() {
+            return Set.of();
+        }
 
         /** Returns the number of sealed segments whose parts are not joined yet. Thread-safe. */
         int unjoined();
@@ -107,7 +115,7 @@ public final class MergeLanes implements AutoCloseable {
         List<SegmentRange> ranges = files.ranges();
         if (files.unjoined() > 0) joining.request();
         mergingShort.request();
-        if (plan.nextLong(ranges).isPresent()) mergingLong.request();
+        if (nextLong(plan, ranges).isPresent()) mergingLong.request();
     }
 
     /** Returns true if the bucket's merges are falling behind its appends. Thread-safe. */
@@ -170,7 +178,11 @@ public final class MergeLanes implements AutoCloseable {
 
     private boolean mergeLong() throws IOException {
         Supplier<WritePace> pace = () -> pace(hasLongBacklog(), options.mergingLong());
-        return merge(MergePlan::nextLong, range -> files.merge(range, pace));
+        return merge(this::nextLong, range -> files.merge(range, pace));
+    }
+
+    private Optional<SegmentRange> nextLong(MergePlan policy, List<SegmentRange> ranges) {
+        return policy.nextLong(ranges).or(() -> policy.nextShrunken(ranges, files.shrunken()));
     }
 
     private static WritePace pace(boolean isLate, BackgroundExecutor thread) {

@@ -2,6 +2,7 @@ package io.sierra.storage.read;
 
 import static io.sierra.storage.TestEventFactory.utf8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.reply.AppendResult;
@@ -9,6 +10,7 @@ import io.sierra.storage.SteppedStore;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.read.internal.SelectiveVisitor;
+import io.sierra.storage.selection.internal.Candidates;
 import io.sierra.storage.selection.internal.IndexQuery;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.TestScale;
@@ -168,6 +170,26 @@ final class CompactedScanTest {
         assertThat(scan(prefix("order-").ordered()).sequences)
                 .as("only the newest day needs its file")
                 .containsExactly(firstLive - 1, firstLive);
+    }
+
+    @Test
+    void gapsAmongFewSurvivors_areFoundWithoutReadingTombstones() throws IOException {
+        ageOrders();
+        fixture.compact();
+
+        Candidates candidates =
+                fixture.store
+                        .bucket(0)
+                        .reader()
+                        .lister()
+                        .selections()
+                        .candidatesAt(
+                                0,
+                                /* sequence= */ 0,
+                                prefix("account-").withGaps(),
+                                _ -> fail("read the tombstones"));
+
+        assertThat(candidates.nextCandidate(0, /* isBackwards= */ false)).isZero();
     }
 
     @Test

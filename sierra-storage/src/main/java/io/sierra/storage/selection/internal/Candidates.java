@@ -54,6 +54,10 @@ public final class Candidates {
         return first <= sequence && sequence < end;
     }
 
+    long count() {
+        return offsets == null ? end - first : offsets.cardinality();
+    }
+
     /** Returns true if the frames of the candidates are best read one by one. */
     public boolean isSparse() {
         return isSparse;

@@ -23,6 +23,9 @@ public final class SelectionIndex {
     /** A read outside the index asks again after this many sequences, because the index grows. */
     private static final int UNINDEXED_SEQUENCES = 1 << 14;
 
+    /** Visiting this many events is faster than reading the tombstones of all later days. */
+    private static final int FEW_SURVIVORS = 256;
+
     private final Map<Integer, Partition> partitions = new ConcurrentHashMap<>();
     private final Maintainer maintainer;
 
@@ -123,6 +126,9 @@ public final class SelectionIndex {
             return new Candidates(unindexed.first(), unindexed.end());
         }
         Chunk chunk = stored.chunk();
+        if (query.needsTombstones() && hasFewSurvivors(chunk)) {
+            return new Candidates(chunk.first(), chunk.end());
+        }
         TombstoneRanges ranges =
                 query.needsTombstones() ? tombstones.from(chunk.first()) : TombstoneRanges.NONE;
         if (ranges != null) {
@@ -136,6 +142,12 @@ public final class SelectionIndex {
             }
         }
         return new Candidates(chunk.first(), chunk.end());
+    }
+
+    /** Returns true if compaction has removed most events of a chunk, and left only a few. */
+    private boolean hasFewSurvivors(Chunk chunk) throws IOException {
+        long survivors = survivorsAt(chunk.partitionId(), chunk.first()).count();
+        return survivors <= FEW_SURVIVORS && survivors < chunk.count() / 2;
     }
 
     private static Candidates cached(Partition partition, Search search) throws IOException {
