@@ -138,16 +138,19 @@ final class CatalogueFileSet implements AutoCloseable {
     }
 
     /**
-     * Returns the files with expired events that are less than half as large as their successors.
-     * Merging each into its successor makes the number of files depend on the live rows.
+     * Returns the files, from the first with expired events on, that are less than half as large as
+     * their successors. Merging each into its successor makes the number of files depend on the
+     * live rows.
      */
     Set<SegmentRange> shrunken() {
         List<CatalogueFile> readable = upToGap(Objects.requireNonNullElse(files, List.of()));
         Set<SegmentRange> shrunken = new HashSet<>();
+        boolean followsExpiry = false;
         for (int i = 0; i < readable.size() - 1; i++) {
             CatalogueFile file = readable.get(i);
-            if (2 * file.header().blockCount() < readable.get(i + 1).header().blockCount()
-                    && file.hasExpiredEvents()) {
+            followsExpiry |= file.hasExpiredEvents();
+            if (followsExpiry
+                    && 2 * file.header().blockCount() < readable.get(i + 1).header().blockCount()) {
                 shrunken.add(file.id().segments());
             }
         }

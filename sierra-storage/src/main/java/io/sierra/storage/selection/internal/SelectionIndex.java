@@ -126,7 +126,7 @@ public final class SelectionIndex {
             return new Candidates(unindexed.first(), unindexed.end());
         }
         Chunk chunk = stored.chunk();
-        if (query.needsTombstones() && hasFewSurvivors(chunk)) {
+        if (query.needsTombstones() && hasFewSurvivors(partition, chunk)) {
             return new Candidates(chunk.first(), chunk.end());
         }
         TombstoneRanges ranges =
@@ -145,7 +145,10 @@ public final class SelectionIndex {
     }
 
     /** Returns true if compaction has removed most events of a chunk, and left only a few. */
-    private boolean hasFewSurvivors(Chunk chunk) throws IOException {
+    private boolean hasFewSurvivors(Partition partition, Chunk chunk) throws IOException {
+        if (!partition.chunks.outline().includes(chunk.first())) {
+            return false; // only retired chunks list expired events
+        }
         long survivors = survivorsAt(chunk.partitionId(), chunk.first()).count();
         return survivors <= FEW_SURVIVORS && survivors < chunk.count() / 2;
     }
