@@ -1,12 +1,15 @@
 // An account service with request keys, ETags, a read model and a concurrent worker.
 // DATABASE_URL is a postgres:// URL, which needs the package pg, or the path of a SQLite file.
+// The argument `reset` rewinds the read model, which the running instances then rebuild.
 import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 import { json } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   DiskFullError,
   type Event,
   KeyReusedError,
+  type PostgresClient,
   ReadModelTimeoutError,
   RetryTimeoutError,
   Store,
@@ -26,9 +29,20 @@ class HttpError extends Error {
 
 const urls = (process.env.STORE_URL ?? "redis://127.0.0.1:9090").split(",");
 const store = await Store.connect<Movement>(urls);
+let isStopped = false;
 
-const CREATE_BALANCES =
-  "CREATE TABLE IF NOT EXISTS balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL)";
+// Raise the version in each release that changes `evolve`.
+const balancesVersion = 1;
+const filter = { prefixes: ["account:"], filterVersion: balancesVersion };
+
+// Runs only without the table `balances`. A new checkpoint beside old balances would double them.
+const CREATE_TABLES = `
+  CREATE TABLE balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL);
+  CREATE TABLE IF NOT EXISTS sierradb_read_models (name TEXT PRIMARY KEY, token TEXT NOT NULL);`;
+const REJECT_READ_ONLY = `DO $$ BEGIN
+  IF current_setting('transaction_read_only') = 'on' THEN RAISE read_only_sql_transaction; END IF;
+END $$`;
+const CLEAR_BALANCES = "DELETE FROM balances";
 const ADD_TO_BALANCE = `INSERT INTO balances VALUES ($1, $2)
   ON CONFLICT (account) DO UPDATE SET balance = balances.balance + excluded.balance`;
 const SELECT_BALANCES =
@@ -71,36 +85,66 @@ async function show(id: string): Promise<Answer> {
 
 async function inPostgres() {
   const { Pool } = await import("pg");
-  const pool = new Pool({
+  const config = {
     connectionString: databaseUrl,
+    connectionTimeoutMillis: 5000,
     query_timeout: 60_000,
     allowExitOnIdle: true,
-  });
-  // Without the lock, instances that start together could fail to create the table.
-  await pool.query(`SELECT pg_advisory_xact_lock(1); ${CREATE_BALANCES}`);
+    // After a failover, the address can still lead to the old primary, whose rows are stale.
+    onConnect: (db: PostgresClient) => db.query(REJECT_READ_ONLY),
+  };
+  const pool = new Pool(config);
+  pool.on("error", (error) => console.error(`lost a database connection: ${error}`));
+
+  async function createTables(): Promise<boolean> {
+    try {
+      // Without the lock, instances that start together could fail to create the tables.
+      await pool.query(`SELECT pg_advisory_xact_lock(1);
+        DO $$ BEGIN IF to_regclass('balances') IS NULL THEN ${CREATE_TABLES} END IF; END $$`);
+      return true;
+    } catch (error) {
+      console.error("cannot create the tables yet:", error);
+      return false;
+    }
+  }
 
   async function project(): Promise<void> {
+    while (!isStopped && !(await createTables())) await sleep(1000);
+    if (isStopped) return;
     await store.project("balances", pool, {
-      filter: { prefixes: ["account:"] },
+      filter,
+      createTable: false,
       handler: (db, event) => db.query(ADD_TO_BALANCE, [idOf(event.stream), evolve(0, event)]),
     });
   }
-  return { db: pool, project, rows: async () => (await pool.query(SELECT_BALANCES)).rows };
+
+  async function reset(): Promise<void> {
+    await store.reset("balances", pool, (db) => db.query(CLEAR_BALANCES));
+  }
+  return { db: pool, project, reset, rows: async () => (await pool.query(SELECT_BALANCES)).rows };
 }
 
 async function inSqlite() {
   const { DatabaseSync } = await import("node:sqlite");
   const db = new DatabaseSync(databaseUrl, { timeout: 5000 });
-  db.exec(CREATE_BALANCES);
+  db.exec("BEGIN IMMEDIATE");
+  const hasTables = db.prepare("SELECT 1 FROM sqlite_master WHERE name = 'balances'").get();
+  if (!hasTables) db.exec(CREATE_TABLES);
+  db.exec("COMMIT");
   const add = db.prepare(ADD_TO_BALANCE);
 
   async function project(): Promise<void> {
     await store.project("balances", db, {
-      filter: { prefixes: ["account:"] },
+      filter,
+      createTable: false,
       handler: (_, event) => add.run({ $1: idOf(event.stream), $2: evolve(0, event) }),
     });
   }
-  return { db, project, rows: async () => db.prepare(SELECT_BALANCES).all() };
+
+  async function reset(): Promise<void> {
+    await store.reset("balances", db, () => db.exec(CLEAR_BALANCES));
+  }
+  return { db, project, reset, rows: async () => db.prepare(SELECT_BALANCES).all() };
 }
 
 async function list(): Promise<Answer> {
@@ -151,24 +195,35 @@ function failure(error: unknown): Answer {
   if (error instanceof URIError) return { status: 400, body: { error: "malformed URL" } };
   if (error instanceof KeyReusedError) return { status: 422, body: { error: "key reused" } };
   console.error(error);
-  const isUnavailable =
-    error instanceof RetryTimeoutError ||
-    error instanceof ReadModelTimeoutError ||
-    error instanceof DiskFullError;
+  if (error instanceof ReadModelTimeoutError) {
+    const text =
+      "the request is stored, but the database is unavailable or lags; repeat the request";
+    return { status: 503, body: { error: text } };
+  }
+  const isUnavailable = error instanceof RetryTimeoutError || error instanceof DiskFullError;
   return { status: isUnavailable ? 503 : 500, body: { error: "the request has failed" } };
 }
 
-const server = createServer(async (request, response) => {
-  const { status, body, version } = await route(request).catch(failure);
-  if (version !== undefined) response.setHeader("ETag", `"${version}"`);
-  if (!server.listening) response.setHeader("Connection", "close");
-  response.writeHead(status, { "Content-Type": "application/json" }).end(JSON.stringify(body));
-});
-server.listen(Number(process.env.PORT ?? 8000), "127.0.0.1");
-process.once("SIGTERM", () => server.close()).once("SIGINT", () => server.close());
+async function serve(): Promise<void> {
+  const server = createServer(async (request, response) => {
+    const { status, body, version } = await route(request).catch(failure);
+    if (version !== undefined) response.setHeader("ETag", `"${version}"`);
+    if (!server.listening) response.setHeader("Connection", "close");
+    response.writeHead(status, { "Content-Type": "application/json" }).end(JSON.stringify(body));
+  });
+  server.listen(Number(process.env.PORT ?? 8000), "127.0.0.1");
+  process.once("SIGTERM", () => server.close()).once("SIGINT", () => server.close());
 
-await Promise.all([
-  balances.project(),
-  store.work("notifications", notify, { prefixes: ["account:"], concurrency: 16 }),
-  once(server, "close").then(() => store.close()),
-]).finally(() => store.close());
+  await Promise.all([
+    balances.project(),
+    store.work("notifications", notify, { prefixes: ["account:"], concurrency: 16 }),
+    once(server, "close").then(stop),
+  ]);
+}
+
+async function stop(): Promise<void> {
+  isStopped = true;
+  await store.close();
+}
+
+await (process.argv[2] === "reset" ? balances.reset() : serve()).finally(stop);

@@ -14,7 +14,11 @@ const channelsOfClients = new WeakMap<RedisClient, Channel>();
 
 /** A connection that is opened on demand, and replaced after a failure. */
 export class Channel {
-  readonly shortcuts = { consistentScan: new Shortcut(), appendMany: new Shortcut() };
+  readonly shortcuts = {
+    consistentScan: new Shortcut(),
+    appendMany: new Shortcut(),
+    divergenceCheck: new Shortcut(),
+  };
   readonly queues: Queues = new Map();
 
   private current?: Connection;

@@ -21,6 +21,8 @@ export interface Outcome<T> {
   partition?: number;
   /** That event's sequence in the partition. Not enumerable. */
   sequence?: bigint;
+  /** The sequence of the newest event that the decision has read, by partition. Not enumerable. */
+  readPositions?: Record<number, bigint>;
 }
 
 /** The end of an attempt that must run again, with the contended stream if it is known. */
@@ -55,7 +57,8 @@ async function runAttempt<E extends NewEvent>(
 ): Promise<Outcome<unknown> | Conflict> {
   const attempt = new Attempt<E>(context);
   const earlierReceipt = key && (await key.findReceipt(attempt));
-  if (earlierReceipt) return withPosition(outcomeOf(earlierReceipt, true), earlierReceipt);
+  if (earlierReceipt)
+    return withPositions(outcomeOf(earlierReceipt, true), attempt, earlierReceipt);
 
   let result: unknown;
   try {
@@ -71,7 +74,7 @@ async function runAttempt<E extends NewEvent>(
   const receipt = key && (await key.addReceipt(context.call, attempt.batch, result));
   if (attempt.batch.isEmpty) {
     if (!(await attempt.isConsistent())) return new Conflict();
-    return withPosition({ result, versions: {}, repeated: false });
+    return withPositions({ result, versions: {}, repeated: false }, attempt);
   }
   const contended = turn.findQueue(() => attempt.batch.predictVersions().keys());
   if (contended) return new Conflict(contended);
@@ -80,7 +83,7 @@ async function runAttempt<E extends NewEvent>(
     const outcome = receipt
       ? outcomeOf(receipt, false)
       : { result, versions: Object.fromEntries(versions), repeated: false };
-    return withPosition(outcome, position);
+    return withPositions(outcome, attempt, position);
   } catch (error) {
     if (error instanceof WrongVersionError) return new Conflict(error.stream);
     throw error;
@@ -119,8 +122,13 @@ function outcomeOf({ result, versions }: Receipt, repeated: boolean): Outcome<un
   return { result, versions: Object.fromEntries(entries), repeated };
 }
 
-/** Hides the position from comparisons and JSON, which programs for 0.8.0 apply to an outcome. */
-function withPosition<T>(outcome: Outcome<T>, position?: Position): Outcome<T> {
+/** Hides the positions from comparisons and JSON, which programs for 0.8.0 apply to an outcome. */
+function withPositions<T>(
+  outcome: Outcome<T>,
+  { readPositions }: Pick<Attempt<NewEvent>, "readPositions">,
+  position?: Position,
+): Outcome<T> {
+  Object.defineProperty(outcome, "readPositions", { value: readPositions });
   Object.defineProperty(outcome, "partition", { value: position?.partition });
   return Object.defineProperty(outcome, "sequence", { value: position?.sequence });
 }

@@ -55,6 +55,9 @@ export class ProjectionError extends SierraError {
 /** Events that a read model may need have expired or were lost. */
 export class ExpiredError extends SierraError {}
 
+/** An instance with a higher filter version has taken over the read model. */
+export class SupersededError extends SierraError {}
+
 /** A decision is stored, but a read model does not show it yet. */
 export class ReadModelTimeoutError extends SierraError {
   constructor(readModel: string, cause: unknown) {

@@ -10,6 +10,7 @@ export {
   ReadModelTimeoutError,
   RetryTimeoutError,
   SierraError,
+  SupersededError,
   TrimmedError,
   WrongVersionError,
 } from "./errors.js";
@@ -17,11 +18,12 @@ export type { Event, NewEvent } from "./events.js";
 export type { FeedOptions, FollowOptions, Page } from "./feed.js";
 export type { Parser, Stored } from "./json.js";
 export type { Database } from "./projection/database.js";
-export type { PostgresClient, PostgresPool } from "./projection/postgres-session.js";
+export type { PostgresClient, PostgresPool } from "./projection/postgres-driver.js";
 export type { ProjectOptions } from "./projection/projection.js";
+export type { ResetOptions } from "./projection/reset.js";
 export type { Deletion, Filter } from "./projection/selection.js";
 export type { SqliteDatabase } from "./projection/sqlite.js";
-export type { WaitOptions } from "./projection/wait.js";
+export type { WaitOptions, WaitTarget } from "./projection/wait.js";
 export { Delay, Park } from "./rejections.js";
 export { Store } from "./store.js";
 export type {

@@ -1,7 +1,7 @@
 const SUSPENSION_MS = 60_000;
 
 /**
- * A command or option that has a slower alternative, and is suspended if the server rejects it. A
+ * A command or option that the client can do without, and is suspended if the server rejects it. A
  * suspension expires, because releases and permissions change.
  */
 export class Shortcut {

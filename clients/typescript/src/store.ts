@@ -1,6 +1,5 @@
 import { appendEvents } from "./append.js";
 import { checkHandler, toStreamId } from "./arguments.js";
-import type { Position } from "./batch.js";
 import { Call } from "./call.js";
 import { Channel, type RedisClient } from "./channel.js";
 import { type Decision, type Outcome, runDecision } from "./decision.js";
@@ -12,10 +11,12 @@ import type { Handler } from "./handlers.js";
 import { type Range, readHistory } from "./history.js";
 import { parse, type Parser, type Stored } from "./json.js";
 import type { Database } from "./projection/database.js";
-import type { PostgresClient, PostgresPool } from "./projection/postgres-session.js";
+import { isDiverged } from "./projection/divergence.js";
+import type { PostgresClient, PostgresPool } from "./projection/postgres-driver.js";
 import { Projection, type ProjectOptions } from "./projection/projection.js";
+import { type ResetOptions, resetReadModel } from "./projection/reset.js";
 import type { SqliteDatabase } from "./projection/sqlite.js";
-import { waitForReadModel, type WaitOptions } from "./projection/wait.js";
+import { waitForReadModel, type WaitOptions, type WaitTarget } from "./projection/wait.js";
 import { field } from "./protocol.js";
 import { RequestKey } from "./receipt.js";
 import { LinkedController } from "./signals.js";
@@ -66,6 +67,8 @@ export class Store<E extends NewEvent = NewEvent> {
   private readonly runningConsumers = new Set<Promise<void>>();
   private readonly closing = new AbortController();
   private isClosed = false;
+  private readonly checkDivergence = async (token: string): Promise<boolean> =>
+    !this.isClosed && isDiverged(this.channel, token);
 
   /**
    * Connects to the first node that answers. After a failure, the store moves to the next URL.
@@ -209,15 +212,42 @@ export class Store<E extends NewEvent = NewEvent> {
 
   /**
    * Waits until a read model shows the outcome of `execute`, or throws `ReadModelTimeoutError`. The
-   * projection can run in another process.
+   * projection can run in another process. After a decision that has appended nothing, waits for
+   * the events that the decision has read. Throws `DivergedError` after a restore of the store.
    */
   waitFor(
     name: string,
     db: Database,
-    outcome: Partial<Position>,
+    outcome: WaitTarget,
     options: WaitOptions = {},
   ): Promise<void> {
-    return waitForReadModel(name, db, outcome, options);
+    return waitForReadModel(this.checkDivergence, name, db, outcome, options);
+  }
+
+  /**
+   * Runs `clear` and rewinds a read model in SQLite to the first event, in one transaction. Running
+   * instances then rebuild the read model. `clear` must be synchronous.
+   */
+  reset<Db extends SqliteDatabase>(
+    name: string,
+    db: Db,
+    clear: (db: Db) => unknown,
+    options?: ResetOptions,
+  ): Promise<void>;
+  /** Resets a read model in PostgreSQL. `clear` receives a client of the pool. */
+  reset<Client extends PostgresClient = PostgresClient>(
+    name: string,
+    db: PostgresPool,
+    clear: (db: Client) => unknown,
+    options?: ResetOptions,
+  ): Promise<void>;
+  reset(
+    name: string,
+    db: Database,
+    clear: (db: never) => unknown,
+    options: ResetOptions = {},
+  ): Promise<void> {
+    return resetReadModel(name, db, clear as (db: unknown) => unknown, options);
   }
 
   /**

@@ -42,6 +42,8 @@ export interface DecisionContext {
 
 export class Attempt<E extends NewEvent> implements Transaction<E> {
   readonly batch: Batch;
+  /** The sequence of the newest event that the attempt has read, by partition. */
+  readonly readPositions: Record<number, bigint> = {};
   private readonly reads = new Map<string, Promise<History>>();
   private readonly observed: { stream: string; version: bigint }[] = [];
   private readonly promises: { stream: string; events: TrackedPromise<unknown> }[] = [];
@@ -126,7 +128,17 @@ export class Attempt<E extends NewEvent> implements Transaction<E> {
     histories.set(key, history);
     this.observed.push({ stream, version: history.version });
     this.batch.expect(stream, history);
+    this.notePosition(history);
     return history;
+  }
+
+  private notePosition({ rows }: History): void {
+    const newest = rows.at(-1);
+    if (!newest) return;
+    const [, , , , , , partition, sequence] = newest;
+    if (sequence > (this.readPositions[partition] ?? -1n)) {
+      this.readPositions[partition] = BigInt(sequence);
+    }
   }
 
   private checkRunning(): void {

@@ -30,8 +30,9 @@ export const postgres = {
     const { Pool } = await import("pg");
     const schema = `test_${randomBytes(8).toString("hex")}`;
     const pools = [];
-    function open(settings = "") {
-      pools.push(new Pool({ connectionString, options: `-c search_path=${schema} ${settings}` }));
+    function open(settings = "", config = {}) {
+      const options = `-c search_path=${schema} ${settings}`;
+      pools.push(new Pool({ connectionString, options, application_name: schema, ...config }));
       return pools.at(-1);
     }
     await open().query(`CREATE SCHEMA ${schema}`);
@@ -39,6 +40,6 @@ export const postgres = {
       await pools[0].query(`DROP SCHEMA ${schema} CASCADE`);
       await Promise.all(pools.map((pool) => pool.end()));
     });
-    return open;
+    return Object.assign(open, { schema });
   },
 };

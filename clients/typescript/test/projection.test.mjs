@@ -1,42 +1,11 @@
 // Needs a server at STORE_URL.
 import assert from "node:assert/strict";
-import { randomUUID } from "node:crypto";
 import { describe, test } from "node:test";
 import { createClient } from "redis";
 import { ProjectionError, ReadModelTimeoutError, Store } from "sierradb";
 import { postgres, sqlite } from "./databases.mjs";
 import { FakeNode } from "./fake-node.mjs";
-
-const url = process.env.STORE_URL?.split(",")[0];
-const PATIENTLY = { timeoutMs: 60_000 };
-const optionsOf = (driver) => ({ skip: url ? driver.skip : "STORE_URL is not set" });
-
-/** Books the amounts 1 and 2, and prepares a read model that lists all amounts. */
-async function setUp(t, driver) {
-  const warnings = t.mock.method(console, "warn", () => {}).mock;
-  const store = await Store.connect(url);
-  t.after(() => store.close());
-  const open = await driver.create(t);
-  const db = open();
-  await driver.run(db, "CREATE TABLE bookings (amount INTEGER)");
-  const stream = `{${randomUUID()}}`;
-  const insert = (db, { data }) => driver.run(db, `INSERT INTO bookings VALUES (${data})`);
-  const book = (data, id = stream) =>
-    store.execute((tx) => tx.append(id, { name: "Booked", data }));
-  const defaults = { handler: insert, filter: { prefixes: [stream] }, untilCaughtUp: true };
-  const project = (options, handle = db) =>
-    store.project("model", handle, { ...defaults, ...options });
-  async function assertAmounts(...expected) {
-    const rows = await driver.select(db, "SELECT amount FROM bookings ORDER BY amount");
-    assert.deepEqual(
-      rows.map((row) => row.amount),
-      expected,
-    );
-  }
-  await book(1);
-  const outcome = await book(2);
-  return { store, db, open, stream, outcome, warnings, insert, book, project, assertAmounts };
-}
+import { optionsOf, PATIENTLY, setUp, url } from "./read-model.mjs";
 
 async function trim(stream) {
   const redis = await createClient({ url }).connect();
@@ -135,7 +104,7 @@ describe("a projection", optionsOf(sqlite), () => {
     const { store, db, stream, book, project, assertAmounts } = await setUp(t, sqlite);
     await project();
     const filter = { prefixes: [stream], names: ["Booked"] };
-    await assert.rejects(project({ filter }), /new name/);
+    await assert.rejects(project({ filter }), /reset.*new name/);
     const outcome = await book(3);
     await project({ filter: { ...filter, filterVersion: 1 } });
     await store.waitFor("model", db, outcome, PATIENTLY);
@@ -143,10 +112,13 @@ describe("a projection", optionsOf(sqlite), () => {
 
     const node = await FakeNode.start(t, { EFEED: () => new Error("DIVERGED no such events") });
     const restored = await Store.connect(node.url);
-    await assert.rejects(restored.project("model", db, { handler: String }), {
-      name: "DivergedError",
-      message: /new name/,
-    });
+    await assert.rejects(
+      restored.project("model", db, { handler: String, filter: { filterVersion: 1 } }),
+      {
+        name: "DivergedError",
+        message: /reset.*new name/,
+      },
+    );
     assert.deepEqual(node.received("EFEED")[0].slice(-2), ["NAME", "model"]);
   });
 
@@ -176,7 +148,7 @@ describe("SQLite", optionsOf(sqlite), () => {
   test("a page that a handler has partly committed is never taken for complete", async (t) => {
     const { project } = await setUp(t, sqlite);
     await assert.rejects(project({ handler: (db) => db.exec("COMMIT") }), /must not commit/);
-    await assert.rejects(project(), /incomplete.*new name/);
+    await assert.rejects(project(), /incomplete.*reset.*new name/);
   });
 });
 
@@ -184,7 +156,7 @@ describe("PostgreSQL", optionsOf(postgres), () => {
   const raise = (code) => `DO $$ BEGIN RAISE SQLSTATE '${code}'; END $$`;
 
   test("lost connections, deadlocks and serialization failures are retried", async (t) => {
-    const { warnings, insert, project, assertAmounts } = await setUp(t, postgres);
+    const { logged, insert, project, assertAmounts } = await setUp(t, postgres);
     const faults = [
       "SELECT pg_terminate_backend(pg_backend_pid())",
       raise("40P01"),
@@ -196,7 +168,7 @@ describe("PostgreSQL", optionsOf(postgres), () => {
     }
     await project({ handler });
     await assertAmounts(1, 2);
-    assert.match(String(warnings.calls[0].arguments), /retrying/);
+    assert.equal(logged(/retrying/).length, 1);
   });
 
   test("a silent connection is replaced", async (t) => {

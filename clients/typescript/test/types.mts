@@ -37,6 +37,9 @@ export async function readModels(
   });
   await store.project("orders", pool, { handler: (db: PoolClient) => db.query({ text: "" }) });
   await store.waitFor("orders", pool, await store.execute(() => {}));
+  await store.waitFor("orders", pool, { readPositions: { 1: 2n } }, { schema: "blue" });
+  await store.reset("orders", db, (db) => db.exec(""));
+  await store.reset("orders", pool, (db: PoolClient) => db.query({ text: "" }), { schema: "blue" });
   // @ts-expect-error: a client cannot reconnect
   await store.project("orders", client, { handler: () => {} });
 }

@@ -1,94 +1,119 @@
-import type { EventEmitter } from "node:events";
-import { ProjectionError } from "../errors.js";
 import { unlessAborted } from "../signals.js";
 import { causesOf, type DriverError, RetryableError } from "./checkpoint.js";
+import { limits } from "./limits.js";
+import { type DriverClient, type PostgresClient, withinTimeout } from "./postgres-driver.js";
+import type { Lender } from "./postgres-lender.js";
 
-/** The SQLSTATEs of a serialization failure, a deadlock and a lock timeout. */
-const CONTENTION = ["40001", "40P01", "55P03"];
 const QUERY_CANCELED = "57014";
+/** The SQLSTATEs of a serialization failure, a deadlock and a lock timeout. */
+const CONTENTION = /^(40001|40P01|55P03)$/;
+/**
+ * The SQLSTATEs of a server that is read-only, as after a failover, stopping or unreachable. 08P01
+ * is absent, because it also reports a statement with the wrong number of parameters.
+ */
+const LOST = /^(25006|57P0.|080..)$/;
 /** The SQLSTATE classes of a server that is unreachable, overloaded, starting or stopping. */
 const UNAVAILABLE = /^(08|53|57)/;
 const NETWORK_ERROR = /^E(?!RR_)[A-Z_]+$/;
-/** Detects a silent database. Exceeds the time for which a frozen instance locks a checkpoint. */
-const TIMEOUT_MS = 45_000;
 
-/** A client of `pg`. For all its methods, declare the handler's parameter as a `PoolClient`. */
-export interface PostgresClient {
-  query(
-    sql: string,
-    values?: unknown[],
-  ): Promise<{ rows: Record<string, unknown>[]; rowCount: number | null }>;
-}
-
-/** A `Pool` of `pg`. */
-export interface PostgresPool {
-  readonly totalCount: number;
-  connect(): Promise<PostgresClient>;
-}
-
-interface PooledClient extends PostgresClient, EventEmitter {
-  /** Emits the server's messages. Without it, a handler's mistake is found only at the commit. */
-  connection?: EventEmitter;
-  release(destroy?: boolean): void;
-}
-
-export function isPostgres(db: object): db is PostgresPool {
-  return "connect" in db && "totalCount" in db;
-}
+export type Result = Awaited<ReturnType<PostgresClient["query"]>>;
 
 /** One use of a pooled connection. */
 export class Session {
-  /** The server's first error since this field was cleared, even if a handler has caught it. */
-  serverError?: unknown;
   isInTransaction = false;
-  /** Called before a statement can run outside a transaction. */
-  onTransactionEnd?: () => void;
 
+  private replies = 0;
+  /** The server's first error during a handler's call, even if the handler has caught it. */
+  private serverError?: unknown;
+  private isInHandler = false;
+  /** Set if a handler has ended the transaction. */
+  private mistake?: Error;
+  /** Why the connection was given up. */
+  private loss?: unknown;
   private isReleased = false;
 
-  private constructor(readonly client: PooledClient) {
-    ignoreErrorEvents(client);
+  private constructor(
+    private readonly lender: Lender,
+    readonly client: DriverClient,
+  ) {
     client.connection?.prependListener("readyForQuery", this.onReady);
     client.connection?.prependListener("errorMessage", this.onServerError);
   }
 
   /** Runs an action, and rolls back if it fails. The signal closes the connection. */
   static async run<T>(
-    pool: PostgresPool,
+    lender: Lender,
     signal: AbortSignal,
     action: (session: Session) => Promise<T>,
   ): Promise<T> {
-    const session = new Session(await connect(pool, signal));
+    const session = new Session(lender, await borrow(lender, signal));
     try {
       return await unlessAborted(action(session), signal);
     } catch (error) {
-      // An error cannot show whether this connection has failed, or one of the handler's own.
-      const isLost = !session.isReleased && !(await session.rollBack(signal));
-      throw isLost || isContention(error) ? new RetryableError(error) : error;
+      throw await session.recover(error, signal);
     } finally {
-      session.release(false);
+      if (session.detach()) lender.takeBack(session.client);
     }
   }
 
-  /** Runs a statement of the checkpoint. Unlike a handler's statement, it has a time limit. */
-  async query(sql: string, values?: unknown[]): ReturnType<PostgresClient["query"]> {
+  /** The serial number of the statement that awaits its reply, if there is one. */
+  get pendingStatement(): number | undefined {
+    return this.client.readyForQuery === false ? this.replies : undefined;
+  }
+
+  /**
+   * Runs statements of the checkpoint in one round trip, and returns their results. Unlike a
+   * handler's statements, they have a time limit.
+   */
+  async query(statements: readonly string[], timeoutMs = limits.replyMs): Promise<Result[]> {
     try {
-      return await withinTimeout(this.client.query(sql, values));
+      return [await withinTimeout(this.client.query(statements.join(";\n")), timeoutMs)].flat();
     } catch (error) {
-      if (error instanceof RetryableError) this.destroy();
+      const { code, severity } = error as DriverError;
+      // A statement timeout can end the wait for another instance's page.
+      if (code === QUERY_CANCELED) throw new RetryableError(error);
+      if (!severity) this.abandon(error); // the server has not replied
       throw error;
     }
   }
 
-  /** Closes the connection, so that further statements fail. */
-  destroy(): void {
-    this.release(true);
+  /** Runs the application's code, which must leave the transaction open and usable. */
+  async callHandler(handler: (client: PostgresClient) => unknown): Promise<void> {
+    this.serverError = undefined;
+    this.isInHandler = true;
+    try {
+      await handler(this.client);
+      if (this.serverError) await this.requireRecovery();
+      if (this.mistake) throw this.mistake;
+    } catch (error) {
+      throw this.mistake ?? error;
+    } finally {
+      this.isInHandler = false;
+    }
+  }
+
+  /** Closes a connection that is lost. The action's failure is then retryable. */
+  abandon(reason: unknown): void {
+    if (this.isReleased) return;
+    this.loss = reason;
+    this.destroy();
+  }
+
+  /** Ends the transaction of a failed action, and returns the error to throw. */
+  private async recover(error: unknown, signal: AbortSignal): Promise<unknown> {
+    // A handler may have replaced the server's error with its own.
+    if (hasState(error, LOST) || hasState(this.serverError, LOST)) this.abandon(error);
+    // Other errors cannot show whether this connection has failed, or one of the handler's own.
+    if (!this.isReleased && !(await this.rollBack(signal))) this.loss = error;
+    const cause = this.loss ?? error;
+    if (cause instanceof RetryableError) return cause;
+    return this.loss || hasState(error, CONTENTION) ? new RetryableError(cause) : error;
   }
 
   private async rollBack(signal: AbortSignal): Promise<boolean> {
     try {
       signal.throwIfAborted();
-      await unlessAborted(this.query("ROLLBACK"), signal);
+      await unlessAborted(this.query(["ROLLBACK"]), signal);
       return true;
     } catch {
       this.destroy();
@@ -96,17 +121,37 @@ export class Session {
     }
   }
 
-  private release(destroy: boolean): void {
-    if (this.isReleased) return;
+  /** Throws the error that a handler has caught, unless the handler has returned to a savepoint. */
+  private async requireRecovery(): Promise<void> {
+    try {
+      await this.client.query("SELECT 1");
+      this.serverError = undefined;
+    } catch {
+      throw this.serverError;
+    }
+  }
+
+  /** Closes the connection, so that further statements fail. */
+  private destroy(): void {
+    if (this.detach()) this.lender.discard(this.client);
+  }
+
+  /** Ends the use of the connection. Returns false if the use has already ended. */
+  private detach(): boolean {
+    if (this.isReleased) return false;
     this.isReleased = true;
     this.client.connection?.off("readyForQuery", this.onReady);
     this.client.connection?.off("errorMessage", this.onServerError);
-    this.client.release(destroy);
+    return true;
   }
 
+  /** Runs before a handler's next statement could be sent outside the transaction. */
   private readonly onReady = ({ status }: { status: string }): void => {
+    this.replies++;
     this.isInTransaction = status !== "I";
-    if (!this.isInTransaction) this.onTransactionEnd?.();
+    if (this.isInTransaction || !this.isInHandler) return;
+    this.mistake = new Error("a handler must not commit or roll back", { cause: this.serverError });
+    this.destroy();
   };
 
   private readonly onServerError = (error: unknown): void => {
@@ -114,40 +159,20 @@ export class Session {
   };
 }
 
-async function connect(pool: PostgresPool, signal: AbortSignal): Promise<PooledClient> {
-  ignoreErrorEvents(pool as PostgresPool & EventEmitter);
-  const connecting = pool.connect() as Promise<PooledClient>;
+async function borrow(lender: Lender, signal: AbortSignal): Promise<DriverClient> {
   try {
-    return await unlessAborted(withinTimeout(connecting), signal);
+    return await lender.borrow(signal);
   } catch (error) {
-    connecting.then((client) => client.release(), ignore);
+    if (error instanceof RetryableError) throw error;
     throw signal.aborted || isUnavailable(error as DriverError) ? new RetryableError(error) : error;
   }
 }
 
-function withinTimeout<T>(result: Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const fail = () => reject(new RetryableError(`no reply for ${TIMEOUT_MS} ms`));
-    const timer = setTimeout(fail, TIMEOUT_MS).unref();
-    void result.then(resolve, reject).then(() => clearTimeout(timer));
-  });
-}
-
-/** Without a listener, a lost connection ends the process. */
-function ignoreErrorEvents(emitter: EventEmitter): void {
-  if (!emitter.listeners("error").includes(ignore)) emitter.on("error", ignore);
-}
-
-function ignore(): void {}
-
 function isUnavailable({ code, severity, message = "" }: DriverError): boolean {
-  if (severity) return UNAVAILABLE.test(String(code));
+  if (severity) return UNAVAILABLE.test(String(code)) || LOST.test(String(code));
   return NETWORK_ERROR.test(String(code)) || /terminated|timeout/.test(message);
 }
 
-function isContention(error: unknown): boolean {
-  const codes = causesOf(error).map(({ code }) => String(code));
-  // A statement timeout can end the wait for another instance's page.
-  if (codes.includes(QUERY_CANCELED)) return !(error instanceof ProjectionError);
-  return codes.some((code) => CONTENTION.includes(code));
+function hasState(error: unknown, states: RegExp): boolean {
+  return causesOf(error).some(({ code }) => states.test(String(code)));
 }

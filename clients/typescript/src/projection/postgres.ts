@@ -2,112 +2,172 @@ import { ProjectionError } from "../errors.js";
 import {
   type Change,
   type Checkpoint,
-  CREATE_TABLE,
+  COLUMNS,
   type DriverError,
+  type Location,
   RetryableError,
-  TABLE,
+  tableIn,
 } from "./checkpoint.js";
-import { type PostgresPool, Session } from "./postgres-session.js";
+import { checkpointChanged, tableVanished } from "./messages.js";
+import type { PostgresPool } from "./postgres-driver.js";
+import { Lender } from "./postgres-lender.js";
+import { type Result, Session } from "./postgres-session.js";
+import { limitLockWait, literal, LockingTransaction } from "./postgres-transaction.js";
+import { watchBackend } from "./postgres-watchdog.js";
 
-const UNDEFINED_TABLE = "42P01";
+/** The SQLSTATEs of an undefined table and an undefined schema. */
+const MISSING = ["42P01", "3F000"];
 /** The SQLSTATEs with which the concurrent creation of a table fails. */
 const ALREADY_CREATED = ["23505", "42P07", "42710"];
 
-/**
- * The timeout frees the checkpoint of a frozen instance. The cursor makes a handler's COMMIT fail:
- * a commit evaluates each open cursor WITH HOLD, and this one reads a setting that does not exist.
- */
-const BEGIN = `BEGIN;
-  SELECT set_config('idle_in_transaction_session_timeout', '30s', true)
-    WHERE current_setting('idle_in_transaction_session_timeout') = '0';
-  DECLARE sierradb_page CURSOR WITH HOLD FOR SELECT current_setting('a handler must not commit')`;
+/** At a stricter level, each page of a busy instance would fail the wait for the lock. */
+const BEGIN_READ_COMMITTED = "BEGIN ISOLATION LEVEL READ COMMITTED";
 
-/** Unlike COMMIT, CLOSE reports a transaction that has failed or was rolled back. */
-const COMMIT = "CLOSE sierradb_page; COMMIT";
-
-/** Takes a connection from the pool for each operation. */
+/** Borrows a connection for each operation. */
 export class PostgresCheckpoint implements Checkpoint {
   readonly awaitsHandlers = true;
 
+  private readonly lender: Lender;
+  /** The schema in which the table was found. */
+  private schema?: string;
+
   /** The signal fails the running operation with `RetryableError`. */
   constructor(
-    private readonly pool: PostgresPool,
+    pool: PostgresPool,
     private readonly name: string,
+    private readonly requestedSchema: string | undefined,
     private readonly signal: AbortSignal,
-  ) {}
+  ) {
+    this.lender = Lender.of(pool);
+  }
 
-  async read(): Promise<string | undefined> {
+  reserveConnection(): () => void {
+    return this.lender.reserve();
+  }
+
+  checkOpen(): void {
+    this.lender.checkOpen();
+  }
+
+  async findTable(): Promise<Location | undefined> {
+    const { rows } = await this.execute(
+      `SELECT nspname::text AS schema, current_schema()::text AS current
+        FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
+        WHERE pg_class.oid = to_regclass(${literal(tableIn(this.requestedSchema))})`,
+    );
+    if (rows.length === 0) return undefined;
+    const { schema, current } = rows[0] as Record<string, string>;
+    this.schema = schema;
+    const isExpected = this.requestedSchema !== undefined || schema === current;
+    return { schema, bypassedSchema: isExpected ? undefined : current };
+  }
+
+  async createTable(): Promise<void> {
     try {
-      return await Session.run(this.pool, this.signal, async (session) => {
-        const select = `SELECT token FROM ${TABLE} WHERE name = $1`;
-        const { rows } = await session.query(select, [this.name]);
-        if (session.isInTransaction) {
-          throw new RetryableError("other code has left a transaction open on a pooled connection");
-        }
-        return rows.at(0)?.token as string | undefined;
-      });
+      await this.execute(`CREATE TABLE IF NOT EXISTS ${tableIn(this.requestedSchema)} ${COLUMNS}`);
     } catch (error) {
-      if ((error as DriverError).code === UNDEFINED_TABLE) return undefined;
-      throw error;
+      if (!ALREADY_CREATED.includes(String((error as DriverError).code))) throw error;
     }
   }
 
-  create(): Promise<void> {
-    return Session.run(this.pool, this.signal, async (session) => {
-      // Even with IF NOT EXISTS, CREATE needs a privilege that the user may lack.
-      const missing = await session.query(`SELECT 1 WHERE to_regclass('${TABLE}') IS NULL`);
-      try {
-        if (missing.rowCount) await session.query(CREATE_TABLE);
-      } catch (error) {
-        if (!ALREADY_CREATED.includes(String((error as DriverError).code))) throw error;
+  async read(): Promise<string | undefined> {
+    return tokenOf(await this.requireTable(this.execute(this.select())));
+  }
+
+  async insert(): Promise<void> {
+    const insert = `INSERT INTO ${tableIn(this.schema)} (name, token)
+      VALUES (${literal(this.name)}, '') ON CONFLICT DO NOTHING`;
+    await this.requireTable(this.execute(insert));
+  }
+
+  advance(from: string, to: string, changes: Iterable<Change>): Promise<boolean> {
+    return Session.run(this.lender, this.signal, async (session) => {
+      const transaction = await this.requireTable(
+        LockingTransaction.begin(session, "BEGIN", this.update(from, to)),
+      );
+      if (!transaction.locked.rowCount) {
+        await transaction.rollBack();
+        return false;
       }
-      const insert = `INSERT INTO ${TABLE} (name, token) VALUES ($1, '') ON CONFLICT DO NOTHING`;
-      await session.query(insert, [this.name]);
+      await this.whileWatching(session, transaction, async () => {
+        for (const change of changes) await this.apply(session, change);
+      });
+      await transaction.commit();
+      return true;
     });
   }
 
-  advance(from: string, to: string, changes: readonly Change[]): Promise<boolean> {
-    return Session.run(this.pool, this.signal, async (session) => {
-      await session.query(BEGIN);
-      const update = `UPDATE ${TABLE} SET token = $1 WHERE name = $2 AND token = $3`;
-      const { rowCount } = await session.query(update, [to, this.name, from]);
-      if (!rowCount) {
-        await session.query("ROLLBACK");
-        return false;
+  replace(
+    replacementOf: (token: string) => string,
+    clear?: (db: unknown) => unknown,
+  ): Promise<string | undefined> {
+    return Session.run(this.lender, this.signal, async (session) => {
+      const transaction = await this.requireTable(
+        LockingTransaction.begin(session, BEGIN_READ_COMMITTED, `${this.select()} FOR UPDATE`),
+      );
+      const token = tokenOf(transaction.locked);
+      if (token === undefined) {
+        await transaction.rollBack();
+        return undefined;
       }
-      for (const change of changes) await this.apply(session, change);
-      await session.query(COMMIT);
-      return true;
-    }).catch((error: DriverError) => {
-      if (error.code === UNDEFINED_TABLE) return false;
-      throw error;
+      if (clear) await this.whileWatching(session, transaction, () => session.callHandler(clear));
+      const replacement = replacementOf(token);
+      const [, updated] = await this.requireTable(
+        session.query([limitLockWait(), this.update(token, replacement)]),
+      );
+      if (!updated.rowCount) throw checkpointChanged(this.name);
+      await transaction.commit();
+      return replacement;
     });
+  }
+
+  private select(): string {
+    return `SELECT token FROM ${tableIn(this.schema)} WHERE name = ${literal(this.name)}`;
+  }
+
+  private update(from: string, to: string): string {
+    return `UPDATE ${tableIn(this.schema)} SET token = ${literal(to)}
+      WHERE name = ${literal(this.name)} AND token = ${literal(from)}`;
+  }
+
+  /** Runs a statement in a transaction of its own, which the statements of one round trip form. */
+  private execute(statement: string): Promise<Result> {
+    return Session.run(this.lender, this.signal, async (session) => {
+      const [, result] = await session.query([limitLockWait(), statement]);
+      if (session.isInTransaction) {
+        throw new RetryableError("other code has left a transaction open on a pooled connection");
+      }
+      return result;
+    });
+  }
+
+  private async requireTable<T>(operation: Promise<T>): Promise<T> {
+    try {
+      return await operation;
+    } catch (error) {
+      const isMissing = MISSING.includes(String((error as DriverError).code));
+      throw isMissing ? tableVanished(this.name, this.schema, error) : error;
+    }
+  }
+
+  private async whileWatching(
+    session: Session,
+    { pid }: LockingTransaction,
+    runHandlers: () => Promise<void>,
+  ): Promise<void> {
+    const stopWatching = watchBackend(this.lender.pool, session, pid);
+    await runHandlers().finally(stopWatching);
   }
 
   private async apply(session: Session, { event, handler }: Change): Promise<void> {
-    let mistake: Error | undefined;
-    session.serverError = undefined;
-    session.onTransactionEnd = () => {
-      mistake = new Error("a handler must not commit or roll back", { cause: session.serverError });
-      session.destroy();
-    };
     try {
-      await handler(session.client, event);
-      if (session.serverError) await requireRecovery(session);
-      if (mistake) throw mistake;
+      await session.callHandler((client) => handler(client, event));
     } catch (error) {
-      throw new ProjectionError(this.name, event, mistake ?? error);
-    } finally {
-      session.onTransactionEnd = undefined;
+      throw new ProjectionError(this.name, event, error);
     }
   }
 }
 
-/** Throws the error that a handler has caught, unless the handler has returned to a savepoint. */
-async function requireRecovery({ client, serverError }: Session): Promise<void> {
-  try {
-    await client.query("SELECT 1");
-  } catch {
-    throw serverError;
-  }
+function tokenOf({ rows }: Result): string | undefined {
+  return rows.at(0)?.token as string | undefined;
 }

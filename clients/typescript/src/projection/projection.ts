@@ -1,14 +1,16 @@
-import { isAsyncFunction } from "node:util/types";
 import { checkHandler, checkKeys } from "../arguments.js";
 import { Call } from "../call.js";
-import { DivergedError, ExpiredError, hasCode, RetryTimeoutError, SierraError } from "../errors.js";
-import type { Event, NewEvent } from "../events.js";
-import { followArguments, type Page, type Poller } from "../feed.js";
+import { ExpiredError, hasCode, RetryTimeoutError, SierraError } from "../errors.js";
+import { type Event, FEED_FIELDS, type NewEvent } from "../events.js";
+import { filterArguments, followArguments, type Page, type Poller } from "../feed.js";
 import type { Command } from "../protocol.js";
 import { abortAfter, sleep } from "../signals.js";
-import { type Change, type Checkpoint, INCOMPLETE, RetryableError } from "./checkpoint.js";
-import { checkpointOf, type Database } from "./database.js";
+import { Backoff } from "./backoff.js";
+import { type Change, type Checkpoint, RetryableError, type SchemaOptions } from "./checkpoint.js";
+import { checkpointOf, checkSynchronous, type Database } from "./database.js";
 import { ExpiryDetector } from "./expiry.js";
+import { limits } from "./limits.js";
+import * as messages from "./messages.js";
 import {
   type Deletion,
   type Filter,
@@ -16,15 +18,11 @@ import {
   isDeletion,
   withDeletions,
 } from "./selection.js";
+import { filterVersionOf, hasPosition, isAtStart, isIncomplete, withFilterOf } from "./token.js";
 
-const FIRST_BACKOFF_MS = 10;
-const MAX_BACKOFF_MS = 1000;
 const WARNING_INTERVAL_MS = 10_000;
-/** How long a stop waits for the current page, before the page is rolled back. */
-const GRACE_MS = 10_000;
-const HOW_TO_REBUILD = "Rebuild it under a new name, into new tables beside the old ones";
 
-export interface ProjectOptions<E extends NewEvent, Db> {
+export interface ProjectOptions<E extends NewEvent, Db> extends SchemaOptions {
   /** Applies an event through `db`, which is inside the page's transaction. */
   handler: (db: Db, event: Exclude<Event<E>, { name: "$erased" }>) => unknown;
   filter?: Filter;
@@ -32,7 +30,9 @@ export interface ProjectOptions<E extends NewEvent, Db> {
   onDeletion?: (db: Db, tombstone: Deletion) => unknown;
   /** Skips expired events instead of throwing `ExpiredError`. */
   allowExpired?: boolean;
-  /** Returns once the read model has reached the end of the feed. */
+  /** If false, a missing table `sierradb_read_models` is an error. The default is true. */
+  createTable?: boolean;
+  /** Returns once the read model has reached the end of the feed. Can throw `SupersededError`. */
   untilCaughtUp?: boolean;
   /** Stops the projection, which then returns normally. */
   signal?: AbortSignal;
@@ -47,7 +47,13 @@ export class Projection<E extends NewEvent> {
   private readonly checkpoint: Checkpoint;
   private readonly filter: Filter;
   private readonly pollArguments: Command;
-  private readonly expiry: ExpiryDetector;
+  private readonly probeArguments: Command;
+  private readonly version: bigint;
+  private expiry: ExpiryDetector;
+  private hasTable = false;
+  private hasLoggedStart = false;
+  /** The higher filter version that the checkpoint has had. */
+  private supersededBy?: bigint;
   private isCaughtUp = false;
   private warnedAt = -Infinity;
 
@@ -64,75 +70,159 @@ export class Projection<E extends NewEvent> {
       "filter",
       "onDeletion",
       "allowExpired",
+      "schema",
+      "createTable",
       "untilCaughtUp",
       "signal",
     ]);
     checkKeys("the filter", filter, ["prefixes", "names", "filterVersion"]);
     checkHandler("handler", handler);
     if (onDeletion) checkHandler("onDeletion", onDeletion);
-    this.checkpoint = checkpointOf(name, db, this.cancel.signal);
-    if (!this.checkpoint.awaitsHandlers && [handler, onDeletion].some(isAsyncFunction)) {
-      throw new TypeError("a handler for SQLite must be synchronous");
-    }
+    this.checkpoint = checkpointOf(name, db, options, this.cancel.signal);
+    checkSynchronous(this.checkpoint, [handler, onDeletion]);
     this.filter = filter;
-    this.pollArguments = followArguments({
-      ...(onDeletion ? withDeletions(filter) : filter),
-      name,
-    });
+    this.version = versionOf(filter);
+    const selection = onDeletion ? withDeletions(filter) : filter;
+    this.pollArguments = followArguments({ ...selection, name });
+    this.probeArguments = [...filterArguments(selection), "COUNT", "1", ...FEED_FIELDS];
     this.expiry = new ExpiryDetector(filter.prefixes);
   }
 
   async run(): Promise<void> {
-    const unsubscribe = abortAfter(this.stop, GRACE_MS, this.cancel);
-    let token: string | undefined;
-    let backoffMs = FIRST_BACKOFF_MS;
+    const unsubscribe = abortAfter(this.stop, limits.graceMs, this.cancel);
+    const endReservation = this.checkpoint.reserveConnection();
     try {
-      while (!this.stop.aborted && !(this.isCaughtUp && this.options.untilCaughtUp)) {
-        try {
-          token ??= await this.checkpoint.read();
-          if (token === undefined) await this.checkpoint.create();
-          else token = await this.applyPageAfter(token);
-          backoffMs = FIRST_BACKOFF_MS;
-        } catch (error) {
-          if (!(error instanceof RetryableError)) throw error;
-          token = undefined;
-          this.warn(error);
-          await sleep(Math.random() * backoffMs, this.stop);
-          backoffMs = Math.min(2 * backoffMs, MAX_BACKOFF_MS);
-        }
-      }
+      await this.applyPages();
     } finally {
+      endReservation();
       unsubscribe();
       this.poller.disconnect();
     }
+    if (this.supersededBy !== undefined) await this.standBy(this.supersededBy);
+  }
+
+  private get isFinished(): boolean {
+    if (this.stop.aborted || this.supersededBy !== undefined) return true;
+    return this.isCaughtUp && Boolean(this.options.untilCaughtUp);
+  }
+
+  private async applyPages(): Promise<void> {
+    const backoff = new Backoff();
+    let token: string | undefined;
+    while (!this.isFinished) {
+      try {
+        if (!this.hasTable) await this.openTable();
+        token ??= await this.readToken();
+        if (token !== undefined && !this.isFinished) token = await this.continueAfter(token);
+        backoff.restart();
+      } catch (error) {
+        if (!(error instanceof RetryableError)) throw error;
+        token = undefined;
+        this.warn(error);
+        await backoff.pause(this.stop);
+      }
+    }
+  }
+
+  /** Only the start of a call creates the table. Later, a new table would repeat all events. */
+  private async openTable(): Promise<void> {
+    const { createTable = true, schema } = this.options;
+    let location = await this.checkpoint.findTable();
+    if (!location && createTable) {
+      await this.checkpoint.createTable();
+      location = await this.checkpoint.findTable();
+    }
+    if (!location) throw messages.tableRequired(this.name, schema);
+    messages.warnIfShared(this.name, location);
+    this.hasTable = true;
+  }
+
+  /** Returns the stored token. Every read passes here, so that no higher version goes unnoticed. */
+  private async readToken(): Promise<string | undefined> {
+    const token = await this.checkpoint.read();
+    if (token === undefined) await this.checkpoint.insert();
+    else if (filterVersionOf(token) > this.version) this.supersededBy = filterVersionOf(token);
+    return token;
   }
 
   /** Returns the stored token, or undefined if it must be read again. */
+  private async continueAfter(token: string): Promise<string | undefined> {
+    if (isIncomplete(token)) throw messages.incomplete(this.name);
+    if (isAtStart(token)) return this.startFromFirstEvent(token);
+    this.hasLoggedStart = false;
+    if (filterVersionOf(token) === this.version) return this.applyPageAfter(token);
+    await this.storeVersion(token);
+    return undefined;
+  }
+
+  private startFromFirstEvent(token: string): Promise<string | undefined> {
+    if (!this.hasLoggedStart) messages.logStart(this.name);
+    this.hasLoggedStart = true;
+    this.expiry = new ExpiryDetector(this.filter.prefixes);
+    return this.applyPageAfter(token);
+  }
+
   private async applyPageAfter(token: string): Promise<string | undefined> {
-    if (token === INCOMPLETE) {
-      throw new SierraError(
-        `PROJECTION the read model ${this.name} is incomplete, because a handler has committed. ${HOW_TO_REBUILD}`,
-      );
-    }
-    const page = await this.fetch(token);
+    const page = await this.fetch(token, async () => {
+      const page = await this.poll(token, this.pollArguments);
+      if (page?.expired && !this.options.allowExpired) await this.checkExpiry(token, page);
+      return page;
+    });
     if (!page) return undefined;
     const isStored =
       page.token === token
-        ? (await this.checkpoint.read()) === token // the database may have been restored
+        ? (await this.readToken()) === token // the database may have been restored
         : await this.checkpoint.advance(token, page.token, this.changesOf(page));
     this.isCaughtUp = isStored && page.caughtUp;
     return isStored ? page.token : undefined;
   }
 
-  private async fetch(token: string): Promise<Page | undefined> {
+  /**
+   * Supersedes the older instances. A page could lose every race against a busy instance, so this
+   * transaction converts whichever token it finds. The poll only supplies the filter's hash.
+   */
+  private async storeVersion(token: string): Promise<void> {
+    const page = await this.fetch(token, () => this.poll(token, this.probeArguments));
+    if (!page) return;
+    await this.checkpoint.replace((current) =>
+      hasPosition(current) && filterVersionOf(current) < this.version
+        ? withFilterOf(page.token, current)
+        : current,
+    );
+  }
+
+  /** Waits for the stop. Continuing would skip the events that only the newer release knows. */
+  private async standBy(storedVersion: bigint): Promise<void> {
+    if (this.options.untilCaughtUp) {
+      throw messages.superseded(this.name, this.version, storedVersion);
+    }
+    let warnedAt = -Infinity;
+    while (!this.stop.aborted) {
+      this.checkpoint.checkOpen();
+      if (performance.now() - warnedAt >= limits.supersededWarningIntervalMs) {
+        warnedAt = performance.now();
+        messages.warnSuperseded(this.name, this.version, storedVersion);
+      }
+      await sleep(limits.closedCheckIntervalMs, this.stop);
+    }
+  }
+
+  private poll(token: string, words: Command): Promise<Page | undefined> {
+    return this.poller.pollAfter(isAtStart(token) ? "" : token, words, this.stop);
+  }
+
+  /** Runs a request for the page after a token. An error counts only if the token is still stored. */
+  private async fetch(
+    token: string,
+    request: () => Promise<Page | undefined>,
+  ): Promise<Page | undefined> {
     try {
-      const page = await this.poller.pollAfter(token, this.pollArguments, this.stop);
-      if (page?.expired && !this.options.allowExpired) await this.checkExpiry(token, page);
-      return page;
+      return await request();
     } catch (error) {
       if (error instanceof RetryTimeoutError) return undefined; // the projection has stopped
+      this.expiry = new ExpiryDetector(this.filter.prefixes); // the store may have been restored
       // For example, another instance has applied the events before they expired.
-      if ((await this.checkpoint.read()) !== token) return undefined;
+      if ((await this.readToken()) !== token) return undefined;
       throw this.withRemedy(error);
     }
   }
@@ -150,36 +240,40 @@ export class Projection<E extends NewEvent> {
     }
   }
 
-  private changesOf(page: Page): Change[] {
-    const { handler, onDeletion } = this.options;
-    const changes = [];
+  /** Yields the changes one by one, so that a stop rolls the page back before the next event. */
+  private *changesOf(page: Page): Generator<Change> {
     for (const event of page.events) {
-      if (isApplicationEvent(event, this.filter)) changes.push({ event, handler });
-      else if (onDeletion && isDeletion(event)) changes.push({ event, handler: onDeletion });
+      const handler = this.handlerOf(event);
+      if (!handler) continue;
+      if (this.stop.aborted) throw new RetryableError("the projection has stopped");
+      yield { event, handler } as Change;
     }
-    return changes as Change[];
+  }
+
+  private handlerOf(event: Event): unknown {
+    const { handler, onDeletion } = this.options;
+    if (isApplicationEvent(event, this.filter)) return handler;
+    return onDeletion && isDeletion(event) ? onDeletion : undefined;
   }
 
   private withRemedy(cause: unknown): unknown {
-    if (hasCode(cause, "DIVERGED")) {
-      return new DivergedError(
-        `DIVERGED the read model ${this.name} has events that the store no longer has, as after a restore. ${HOW_TO_REBUILD}`,
-        { cause },
-      );
-    }
+    if (hasCode(cause, "DIVERGED")) return messages.diverged(this.name, cause);
     if (hasCode(cause, "INVALIDARG") && cause.message.includes("another filter")) {
-      return new SierraError(
-        `INVALIDARG the read model ${this.name} was built with another filter or onDeletion. ${HOW_TO_REBUILD}. ` +
-          "To apply the new filter only to later events, raise filterVersion",
-        { cause },
-      );
+      return messages.anotherFilter(this.name, cause);
     }
     return cause;
   }
 
   private warn(error: RetryableError): void {
-    if (this.stop.aborted || performance.now() - this.warnedAt < WARNING_INTERVAL_MS) return;
+    if (this.stop.aborted) return;
+    if (performance.now() - this.warnedAt < WARNING_INTERVAL_MS) return;
     this.warnedAt = performance.now();
     console.warn("sierradb: retrying the read model %j after: %s", this.name, error.message);
   }
+}
+
+function versionOf({ filterVersion }: Filter): bigint {
+  const text = String(filterVersion || 0);
+  if (/^\d+$/.test(text)) return BigInt(text);
+  throw new SierraError(`INVALIDARG filterVersion must be a whole number, but is ${text}`);
 }

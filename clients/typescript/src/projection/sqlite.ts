@@ -1,14 +1,19 @@
-import { ProjectionError, SierraError } from "../errors.js";
+import { ProjectionError } from "../errors.js";
 import {
   causesOf,
   type Change,
   type Checkpoint,
-  CREATE_TABLE,
+  COLUMNS,
   type DriverError,
-  INCOMPLETE,
+  type Location,
+  MissingTableError,
+  quoteIdentifier,
   RetryableError,
   TABLE,
+  tableIn,
 } from "./checkpoint.js";
+import { checkpointChanged, tableVanished } from "./messages.js";
+import { markedIncomplete } from "./token.js";
 
 const SQLITE_BUSY = 5;
 const SQLITE_LOCKED = 6;
@@ -34,36 +39,70 @@ export function isSqlite(db: object): db is SqliteDatabase {
 export class SqliteCheckpoint implements Checkpoint {
   readonly awaitsHandlers = false;
 
+  private readonly table: string;
+
   constructor(
     private readonly db: SqliteDatabase,
     private readonly name: string,
-  ) {}
+    private readonly schema = "main",
+  ) {
+    this.table = tableIn(schema);
+  }
+
+  reserveConnection(): () => void {
+    return () => {};
+  }
+
+  checkOpen(): void {
+    // In node:sqlite, `open` is a method.
+    const { isOpen, open } = this.db as { isOpen?: boolean; open?: unknown };
+    if ((isOpen ?? open) === false) throw new Error("the database is not open");
+  }
+
+  async findTable(): Promise<Location | undefined> {
+    const select = `SELECT 1 FROM ${quoteIdentifier(this.schema)}.sqlite_master WHERE name = ?`;
+    try {
+      const row = this.transact("DEFERRED", () => this.get(select, TABLE));
+      return row && { schema: this.schema };
+    } catch (error) {
+      if (error instanceof MissingTableError) return undefined; // no such database is attached
+      throw error;
+    }
+  }
+
+  async createTable(): Promise<void> {
+    this.transact("IMMEDIATE", () =>
+      this.db.exec(`CREATE TABLE IF NOT EXISTS ${this.table} ${COLUMNS}`),
+    );
+  }
 
   async read(): Promise<string | undefined> {
-    const row = this.transact("DEFERRED", () => {
-      if (!this.prepare("SELECT 1 FROM sqlite_master WHERE name = ?").get(TABLE)) return undefined;
-      return this.prepare(`SELECT token FROM ${TABLE} WHERE name = ?`).get(this.name);
-    });
-    const [token] = Object.values(row ?? {}); // a connection can return rows as arrays
-    return token as string | undefined;
+    return this.transact("DEFERRED", () => this.selectToken());
   }
 
-  async create(): Promise<void> {
-    this.transact("IMMEDIATE", () => {
-      this.db.exec(CREATE_TABLE);
-      this.prepare(`INSERT INTO ${TABLE} (name, token) VALUES (?, '') ON CONFLICT DO NOTHING`).run(
-        this.name,
-      );
-    });
+  async insert(): Promise<void> {
+    const insert = `INSERT INTO ${this.table} (name, token) VALUES (?, '') ON CONFLICT DO NOTHING`;
+    this.transact("IMMEDIATE", () => this.run(insert, this.name));
   }
 
-  async advance(from: string, to: string, changes: readonly Change[]): Promise<boolean> {
+  async advance(from: string, to: string, changes: Iterable<Change>): Promise<boolean> {
+    return this.transact("IMMEDIATE", () =>
+      this.updateAround(from, to, () => {
+        for (const change of changes) this.apply(change);
+      }),
+    );
+  }
+
+  async replace(
+    replacementOf: (token: string) => string,
+    clear?: (db: unknown) => unknown,
+  ): Promise<string | undefined> {
     return this.transact("IMMEDIATE", () => {
-      const update = this.prepare(`UPDATE ${TABLE} SET token = ? WHERE name = ? AND token = ?`);
-      if (!update.run(INCOMPLETE, this.name, from).changes) return false;
-      for (const change of changes) this.apply(change);
-      if (update.run(to, this.name, INCOMPLETE).changes) return true;
-      throw new SierraError(`PROJECTION a handler of the read model ${this.name} has rolled back`);
+      const token = this.selectToken();
+      if (token === undefined) return undefined;
+      const replacement = replacementOf(token);
+      this.updateAround(token, replacement, () => this.checkHandlerResult(clear?.(this.db)));
+      return replacement;
     });
   }
 
@@ -71,16 +110,35 @@ export class SqliteCheckpoint implements Checkpoint {
     return Boolean(this.db.isTransaction ?? this.db.inTransaction);
   }
 
+  private selectToken(): string | undefined {
+    const row = this.get(`SELECT token FROM ${this.table} WHERE name = ?`, this.name);
+    const [token] = Object.values(row ?? {}); // a connection can return rows as arrays
+    return token as string | undefined;
+  }
+
+  /** Replaces the token `from`. While the handlers run, the row is marked as incomplete. */
+  private updateAround(from: string, to: string, runHandlers: () => void): boolean {
+    const update = `UPDATE ${this.table} SET token = ? WHERE name = ? AND token = ?`;
+    const incomplete = markedIncomplete(to);
+    if (!this.run(update, incomplete, this.name, from)) return false;
+    runHandlers();
+    if (!this.run(update, to, this.name, incomplete)) throw checkpointChanged(this.name);
+    return true;
+  }
+
   private apply({ event, handler }: Change): void {
     try {
-      const result = handler(this.db, event) as Partial<Promise<unknown>> | undefined;
-      if (typeof result?.then === "function") {
-        throw new TypeError("a handler for SQLite must be synchronous, but has returned a promise");
-      }
-      if (!this.isInTransaction) throw new Error("a handler must not commit or roll back");
+      this.checkHandlerResult(handler(this.db, event));
     } catch (error) {
       throw new ProjectionError(this.name, event, error);
     }
+  }
+
+  private checkHandlerResult(result: unknown): void {
+    if (typeof (result as Partial<Promise<unknown>> | undefined)?.then === "function") {
+      throw new TypeError("a handler for SQLite must be synchronous, but has returned a promise");
+    }
+    if (!this.isInTransaction) throw new Error("a handler must not commit or roll back");
   }
 
   private transact<T>(mode: "DEFERRED" | "IMMEDIATE", action: () => T): T {
@@ -98,8 +156,22 @@ export class SqliteCheckpoint implements Checkpoint {
     }
   }
 
-  private prepare(sql: string): Statement {
-    return this.db.prepare(sql) as Statement;
+  private get(sql: string, ...values: string[]): object | undefined {
+    return this.execute(sql, (statement) => statement.get(...values));
+  }
+
+  /** Returns whether the statement has changed a row. */
+  private run(sql: string, ...values: string[]): boolean {
+    return this.execute(sql, (statement) => statement.run(...values).changes > 0);
+  }
+
+  private execute<T>(sql: string, step: (statement: Statement) => T): T {
+    try {
+      return step(this.db.prepare(sql) as Statement);
+    } catch (error) {
+      const isMissing = (error as DriverError).message?.startsWith("no such table");
+      throw isMissing ? tableVanished(this.name, this.schema, error) : error;
+    }
   }
 }
 

@@ -3,13 +3,57 @@ import { SierraError } from "../errors.js";
 const FORMAT_VERSION = 1;
 const HASH_BYTES = 4;
 const CHECKSUM_BYTES = 4;
+const CRC32C_POLYNOMIAL = 0x82f63b78;
+const VERSION_SUFFIX = /\.(\d+)$/;
+
+/** Replaces the position while handlers run, and is stored only if one commits a part of its page. */
+const INCOMPLETE = "incomplete";
+
+/** Returns the filter version of a stored token. */
+export function filterVersionOf(token: string): bigint {
+  return BigInt(VERSION_SUFFIX.exec(token)?.[1] ?? 0);
+}
+
+/** Returns whether a read model has to start from the first event. */
+export function isAtStart(token: string): boolean {
+  return withoutVersion(token) === "";
+}
+
+export function isIncomplete(token: string): boolean {
+  return withoutVersion(token) === INCOMPLETE;
+}
+
+/** Returns whether the feed has returned a stored token. */
+export function hasPosition(token: string): boolean {
+  return !isAtStart(token) && !isIncomplete(token);
+}
+
+/** Returns the token before the first event, with the same filter version. */
+export function rewound(token: string): string {
+  return suffixOf(token);
+}
+
+/** Returns the mark of a partly committed page, with the same filter version. */
+export function markedIncomplete(token: string): string {
+  return INCOMPLETE + suffixOf(token);
+}
+
+/**
+ * Returns the position of `token` with the filter and the filter version of `model`. The server
+ * converts a token in the same way when a poll has a higher version.
+ */
+export function withFilterOf(model: string, token: string): string {
+  const bytes = bytesOf(token);
+  bytesOf(model).copy(bytes, 1, 1, 1 + HASH_BYTES);
+  const end = bytes.length - CHECKSUM_BYTES;
+  bytes.writeUInt32BE(crc32c(bytes.subarray(0, end)), end);
+  return bytes.toString("base64url") + suffixOf(model);
+}
 
 /** Returns, by partition, the first sequence that a token of the feed has not passed. */
 export function positionsOf(token: string): bigint[] {
-  if (token === "") return [];
-  const [encoded] = token.split("."); // the filter version follows
-  const bytes = Buffer.from(encoded, "base64url");
-  const malformed = () => new SierraError("INVALIDARG the checkpoint is not a token of the feed");
+  if (!hasPosition(token)) return [];
+  const bytes = bytesOf(token);
   let offset = 1 + HASH_BYTES;
 
   function takeVarint(): bigint {
@@ -22,7 +66,6 @@ export function positionsOf(token: string): bigint[] {
     throw malformed();
   }
 
-  if (bytes[0] !== FORMAT_VERSION) throw malformed();
   const positions: bigint[] = [];
   for (let count = takeVarint(); count > 0; count--) {
     const next = takeVarint();
@@ -31,4 +74,31 @@ export function positionsOf(token: string): bigint[] {
   }
   if (offset + CHECKSUM_BYTES !== bytes.length) throw malformed();
   return positions;
+}
+
+function withoutVersion(token: string): string {
+  return token.replace(VERSION_SUFFIX, "");
+}
+
+function suffixOf(token: string): string {
+  return VERSION_SUFFIX.exec(token)?.[0] ?? "";
+}
+
+function bytesOf(token: string): Buffer {
+  const bytes = Buffer.from(withoutVersion(token), "base64url");
+  if (bytes[0] !== FORMAT_VERSION || bytes.length <= HASH_BYTES + CHECKSUM_BYTES) throw malformed();
+  return bytes;
+}
+
+function crc32c(bytes: Buffer): number {
+  let crc = ~0;
+  for (const byte of bytes) {
+    crc ^= byte;
+    for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? CRC32C_POLYNOMIAL : 0);
+  }
+  return ~crc >>> 0;
+}
+
+function malformed(): SierraError {
+  return new SierraError("INVALIDARG the checkpoint is not a token of the feed");
 }

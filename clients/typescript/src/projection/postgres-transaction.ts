@@ -1,0 +1,94 @@
+import { limits } from "./limits.js";
+import type { DriverClient } from "./postgres-driver.js";
+import type { Result, Session } from "./postgres-session.js";
+
+const IDLE_TIMEOUT = "'idle_in_transaction_session_timeout'";
+/** The sources of a setting that the application has chosen, unlike a default of the server. */
+const CHOSEN = "('global', 'database', 'user', 'database user', 'client', 'session')";
+
+const SAVE_SETTINGS = `SELECT pg_backend_pid()::text AS pid,
+  current_setting('search_path') AS search_path,
+  current_setting(${IDLE_TIMEOUT}) AS idle_timeout,
+  set_config('sierradb.lock_timeout', current_setting('lock_timeout'), true)`;
+
+const RESTORE_LOCK_TIMEOUT =
+  "SELECT set_config('lock_timeout', current_setting('sierradb.lock_timeout'), true)";
+
+/**
+ * Makes a handler's COMMIT fail: a commit evaluates each open cursor WITH HOLD, and this one reads
+ * a setting that does not exist.
+ */
+const FORBID_COMMIT =
+  "DECLARE sierradb_page CURSOR WITH HOLD FOR SELECT current_setting('a handler must not commit')";
+
+/** Unlike COMMIT, CLOSE reports a transaction that has failed or was rolled back. */
+const ALLOW_COMMIT = "CLOSE sierradb_page";
+
+/** Each connection's last idle timeout, and whether it was replaced. `pg_settings` is slow. */
+const idleTimeouts = new WeakMap<DriverClient, { value: string; isReplaced: boolean }>();
+
+/** Returns text as a constant. Statements with parameters could not share a round trip. */
+export function literal(text: string): string {
+  return `E'${text.replace(/['\\]/g, "$&$&")}'`;
+}
+
+/** Makes a statement leave a lock's queue before the client would abandon the connection. */
+export function limitLockWait(): string {
+  return `SELECT set_config('lock_timeout', '${limits.lockMs}', true)`;
+}
+
+/** A transaction that holds the lock of a checkpoint while the application's handlers run. */
+export class LockingTransaction {
+  private constructor(
+    private readonly session: Session,
+    private readonly searchPath: string,
+    /** The process id of the backend. */
+    readonly pid: string,
+    /** The result of the statement that has locked the row. */
+    readonly locked: Result,
+  ) {}
+
+  static async begin(session: Session, begin: string, lock: string): Promise<LockingTransaction> {
+    const [, saved, replaced, , locked] = await session.query([
+      begin,
+      SAVE_SETTINGS,
+      limitIdleTime(session.client),
+      limitLockWait(),
+      lock,
+      RESTORE_LOCK_TIMEOUT,
+      FORBID_COMMIT,
+    ]);
+    const { pid, search_path, idle_timeout } = saved.rows[0] as Record<string, string>;
+    idleTimeouts.set(session.client, { value: idle_timeout, isReplaced: replaced.rows.length > 0 });
+    return new LockingTransaction(session, search_path, pid, locked);
+  }
+
+  async commit(): Promise<void> {
+    const statements = [ALLOW_COMMIT, restoreSearchPath(this.searchPath), "COMMIT"];
+    await this.session.query(statements, limits.commitMs);
+  }
+
+  async rollBack(): Promise<void> {
+    await this.session.query(["ROLLBACK"]);
+  }
+}
+
+/** Frees the checkpoint of a frozen instance. The statement returns a row if it sets the limit. */
+function limitIdleTime(client: DriverClient): string {
+  const { value = "", isReplaced = false } = idleTimeouts.get(client) ?? {};
+  return `SELECT set_config(${IDLE_TIMEOUT}, '${limits.idleTransactionMs}', true)
+    WHERE CASE current_setting(${IDLE_TIMEOUT}) WHEN ${literal(value)} THEN ${isReplaced}
+      ELSE (SELECT source NOT IN ${CHOSEN}
+          AND setting::bigint NOT BETWEEN 1 AND ${limits.idleTransactionMs}
+        FROM pg_settings WHERE name = ${IDLE_TIMEOUT}) END`;
+}
+
+/**
+ * With a handler's search path, a later call on the connection would miss the table and create
+ * another. Deferred triggers keep the handler's path until the commit.
+ */
+function restoreSearchPath(original: string): string {
+  return `SELECT set_config('search_path', ${literal(original)}, false),
+      set_config('search_path', changed, true)
+    FROM current_setting('search_path') AS changed WHERE changed <> ${literal(original)}`;
+}
