@@ -6,12 +6,16 @@
 
 For a cluster, separate the URLs of the nodes with commas. DATABASE_URL selects the database of the read model: the path
 of a SQLite file, or postgres://... after `pip install 'psycopg[binary,pool]'`. The default is a temporary file.
+
+`python example.py reset` empties the read model, which the running instances then rebuild.
 """
 
 import asyncio
+import logging
 import os
 import signal
 import sqlite3
+import sys
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, closing
 from tempfile import TemporaryDirectory
@@ -25,6 +29,7 @@ from sierradb import (
     AsyncStore,
     AsyncTransaction,
     DiskFullError,
+    DivergedError,
     Event,
     Filter,
     KeyReusedError,
@@ -33,11 +38,18 @@ from sierradb import (
     RetryTimeoutError,
 )
 
+# Raise this version whenever the handler or the filter of the read model changes, also for a rollback.
+BALANCES_VERSION = 1
+
+BALANCE_EVENTS = Filter(prefixes=["account:"], version=BALANCES_VERSION)
 ACCOUNTS = Filter(prefixes=["account:"])
 SIGNS = {"Deposited": 1, "Withdrawn": -1}
 
 DATABASE_URL = os.environ.get("DATABASE_URL", "")
-CREATE_BALANCES = "CREATE TABLE IF NOT EXISTS balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL)"
+MIGRATION = (
+    "CREATE TABLE IF NOT EXISTS balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL)",
+    "CREATE TABLE IF NOT EXISTS sierradb_read_models (name TEXT PRIMARY KEY, token TEXT NOT NULL)",
+)
 SELECT_BALANCES = "SELECT account, balance FROM balances"
 ADD_TO_BALANCE = """
     INSERT INTO balances VALUES (%s, %s)
@@ -118,6 +130,7 @@ async def report_reused_key(request: Request, error: Exception) -> JSONResponse:
 
 
 @app.exception_handler(DiskFullError)
+@app.exception_handler(DivergedError)
 @app.exception_handler(ReadModelTimeoutError)
 @app.exception_handler(RetryTimeoutError)
 async def report_outage(request: Request, error: Exception) -> JSONResponse:
@@ -132,6 +145,10 @@ async def add_to_balance(db: Any, event: Event) -> None:
         await db.execute(ADD_TO_BALANCE, row)
 
 
+def clear_balances(db: Any) -> object:
+    return db.execute("DELETE FROM balances")  # the client awaits the result of an async connection
+
+
 async def notify(event: Event) -> None:
     print("notified", event.stream, event.version, flush=True)
 
@@ -140,7 +157,8 @@ async def notify(event: Event) -> None:
 async def open_sqlite() -> AsyncIterator[object]:
     """Requests can share this connection with the read model, because its handler never suspends."""
     with TemporaryDirectory() as directory, closing(sqlite3.connect(DATABASE_URL or f"{directory}/balances.db")) as db:
-        db.execute(CREATE_BALANCES)
+        for statement in MIGRATION:
+            db.execute(statement)
         yield db
 
 
@@ -150,10 +168,13 @@ async def open_postgres() -> AsyncIterator[object]:
     from psycopg_pool import AsyncConnectionPool  # type: ignore[import-not-found, unused-ignore]
 
     app.add_exception_handler(OperationalError, report_outage)
-    async with AsyncConnectionPool(DATABASE_URL, open=False, reconnect_timeout=5) as pool:
+    # After a failover, the address can still lead to the old primary, whose balances would be stale.
+    settings = {"target_session_attrs": "read-write", "connect_timeout": 5}
+    async with AsyncConnectionPool(DATABASE_URL, kwargs=settings, open=False, timeout=10, reconnect_timeout=5) as pool:
         async with pool.connection() as db:
             await db.execute("SELECT pg_advisory_xact_lock(hashtext('balances'))")  # instances can start together
-            await db.execute(CREATE_BALANCES)
+            for statement in MIGRATION:
+                await db.execute(statement)
         yield pool
 
 
@@ -168,12 +189,17 @@ async def serve() -> None:
 async def main() -> None:
     database = open_postgres() if DATABASE_URL.startswith(("postgres://", "postgresql://")) else open_sqlite()
     async with database as app.state.db, store:
+        if sys.argv[1:] == ["reset"]:
+            await store.reset("balances", app.state.db, clear_balances)
+            return
         await asyncio.gather(
             serve(),
-            store.project("balances", app.state.db, handler=add_to_balance, filter=ACCOUNTS),
+            store.project("balances", app.state.db, add_to_balance, BALANCE_EVENTS, create_table=False),
             store.work("notifications", handler=notify, filter=ACCOUNTS, concurrency=16, timeout=60),
         )
 
 
 if __name__ == "__main__":
+    logging.basicConfig()
+    logging.getLogger("sierradb").setLevel(logging.INFO)  # reports when a new version is stored
     asyncio.run(main())

@@ -12,6 +12,7 @@ from ._errors import (
     ReadModelTimeoutError,
     RetryTimeoutError,
     SierraError,
+    SupersededError,
     TrimmedError,
     WrongVersionError,
 )
@@ -39,6 +40,7 @@ __all__ = [
     "RetryTimeoutError",
     "SierraError",
     "Store",
+    "SupersededError",
     "Transaction",
     "TrimmedError",
     "WrongVersionError",

@@ -19,6 +19,7 @@ from ._member import Handler, Member, WorkOptions, require_handler
 from ._projection import Projection, ProjectionHandler, ProjectOptions
 from ._read_model_wait import ReadModelWait
 from ._reads import Range
+from ._reset import Reset
 from ._session import Db
 from ._transaction import AsyncTransaction, run_async_decision
 
@@ -141,18 +142,26 @@ class AsyncStore(BaseStore):
         on_deletion: ProjectionHandler | None = None,
         allow_expired: bool = False,
         until_caught_up: bool = False,
+        schema: str | None = None,
+        create_table: bool = True,
         stop: asyncio.Event | None = None,
     ) -> None:
         """Applies each event exactly once to a SQL read model, until `stop` is set. See `Store.project`.
 
         psycopg must be async. The statements of sqlite3 run on the event loop.
         """
-        options = ProjectOptions(handler, filter, on_deletion, allow_expired, until_caught_up)
+        options = ProjectOptions(handler, filter, on_deletion, allow_expired, until_caught_up, schema, create_table)
         await Projection(self._pool, name, db, options, self._stop_condition(stop)).run()
 
-    async def wait_for(self, name: str, db: Db, outcome: Outcome[T], timeout: float = 5) -> None:
+    async def wait_for(
+        self, name: str, db: Db, outcome: Outcome[T], timeout: float = 5, *, schema: str | None = None
+    ) -> None:
         """Waits until a read model shows a decision. See `Store.wait_for`."""
-        await ReadModelWait(self._pool, name, db, outcome, timeout).suspend()
+        await ReadModelWait(self._pool, name, db, outcome, timeout, schema).run()
+
+    async def reset(self, name: str, db: Db, clear: Callable[[Db], object], *, schema: str | None = None) -> None:
+        """Empties a read model and rewinds its checkpoint, in one transaction. See `Store.reset`."""
+        await Reset(self._pool, name, db, clear, schema).run(self._timeout)
 
     async def work(
         self,

@@ -67,6 +67,15 @@ class Attempt:
         """Returns the streams to which the attempt appends at an expected version."""
         return [write.stream for write in self._writes if write.is_append and write.stream in self._versions]
 
+    def read_positions(self) -> dict[int, int]:
+        """Returns the sequence of the newest event that was read in each partition."""
+        positions: dict[int, int] = {}
+        for history in self._histories.values():
+            if history.events:
+                newest = history.events[-1]
+                positions[newest.partition] = max(newest.sequence, positions.get(newest.partition, 0))
+        return positions
+
     async def pin_versions(self) -> dict[str, int]:
         """Returns the versions that the appends will get. Streams that were not read become conditions too."""
         counts = Counter(write.stream for write in self._writes if write.is_append)

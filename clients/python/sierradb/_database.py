@@ -3,15 +3,28 @@
 import sys
 import threading
 from abc import ABC, abstractmethod
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import asynccontextmanager
+from functools import partial
+from typing import TypeAlias
 from weakref import WeakValueDictionary
 
 from ._blocking import resolve
+from ._connect import ConnectionAttempt
 from ._deadline import Deadline
+from ._dialect import Dialect
+from ._errors import SierraError
 from ._permits import Permits
 from ._pool import Pool
-from ._session import Db, Session
+from ._postgres_dialect import PostgresDialect
+from ._reservation import Reservation
+from ._session import Db, Silence, TemporaryFailure
+
+Alternative: TypeAlias = Callable[[Callable[[], bool]], "Database"]  # takes the condition for a stop
+
+_CONNECT_SECONDS = 15
+_REOPEN_SECONDS = 30  # for a connection that may have had other hosts
+_USE_POOL = "pass a pool or a function that opens a connection, because psycopg forgets all hosts but the connected one"
 
 # libpq reports no SQLSTATE for a failed login.
 _PERMANENT_LOGIN_FAILURES = ("authentication failed", "no password supplied", "does not exist")
@@ -20,64 +33,89 @@ _permits_by_connection: WeakValueDictionary[int, Permits] = WeakValueDictionary(
 _permits_lock = threading.Lock()
 
 
-class TemporaryFailure(Exception):
-    """The database is unreachable or busy. The outcome of a commit is unknown."""
-
-
 class Database(ABC):
-    def __init__(self, db: Db, pool: Pool) -> None:
+    """The connections of one call."""
+
+    def __init__(self, db: Db, pool: Pool, is_stopped: Callable[[], bool]) -> None:
         self._db = db
         self._pool = pool
+        self._is_stopped = is_stopped
 
     @staticmethod
-    def of(db: Db, pool: Pool) -> "Database":
+    def of(db: Db, pool: Pool, is_stopped: Callable[[], bool]) -> "Database":
+        pool.adopt()
         if is_sqlite(db):
-            return _SharedConnection(db, pool)
-        if _is_instance(db, "psycopg", "BaseConnection"):
-            return _ReplaceableConnection(db, pool)
+            return _SharedConnection(db, pool, is_stopped)
+        if _is_psycopg(db):
+            return _ReplaceableConnection(db, pool, is_stopped)
         if hasattr(db, "getconn"):
-            return _ConnectionPool(db, pool)
-        if callable(db):
-            return _ConnectionFactory(db, pool)
+            return _ConnectionPool(db, pool, is_stopped)
+        if is_function(db):
+            return _ConnectionFactory(db, pool, is_stopped)
         raise _unsupported(db)
 
     @asynccontextmanager
-    async def session(self, deadline: Deadline) -> AsyncIterator[Session]:
+    async def session(self, deadline: Deadline) -> AsyncIterator[Dialect]:
         """Lends a session, and converts each error that a retry can cure to a TemporaryFailure."""
         try:
-            session = await self._acquire(deadline)
+            dialect = await self._acquire(deadline)
         except Exception as error:
+            if _is_instance(error, "psycopg.errors", "ConnectionTimeout"):
+                raise Silence(error) from error
             if _is_unavailable(error):
                 raise TemporaryFailure(error) from error
             raise
+        is_unusable = False
         try:
-            yield session
+            yield dialect
         except Exception as error:
-            if any(map(session.is_temporary, _causes(error))):
+            is_unusable = dialect.session.is_lost() or any(map(dialect.is_connection_unusable, _causes(error)))
+            if is_unusable:
+                raise TemporaryFailure(self._describe_loss(error.__cause__ or error)) from error
+            if not isinstance(error, TemporaryFailure) and any(map(dialect.is_temporary, _causes(error))):
                 raise TemporaryFailure(error.__cause__ or error) from error
             raise
         finally:
-            await self._release(session)
+            if is_unusable or dialect.session.is_lost():
+                dialect.session.discard()
+            await self._release(dialect)
 
-    async def close(self) -> None:
-        """Closes the connections that this object has opened."""
+    def reserve(self) -> None:
+        """Keeps a connection available until `close`, however busy the application is."""
         return
 
-    @abstractmethod
-    async def _acquire(self, deadline: Deadline) -> Session: ...
+    async def close(self) -> None:
+        """Closes or returns the connections that this object holds."""
+        return
+
+    async def require_open(self) -> None:
+        """Raises the driver's error if the application has closed its pool."""
+        return
+
+    def alternatives(self, busy: Dialect) -> list[Alternative]:
+        """Returns ways to reach the database while a session is busy. A copy also works if a pool is exhausted."""
+        connection = busy.session.connection
+        return [partial(_ConnectionCopy, connection, self._pool)] if _is_psycopg(connection) else []
 
     @abstractmethod
-    async def _release(self, session: Session) -> None: ...
+    async def _acquire(self, deadline: Deadline) -> Dialect: ...
 
-    def _session_on(self, connection: Db) -> Session:
+    @abstractmethod
+    async def _release(self, dialect: Dialect) -> None: ...
+
+    def _describe_loss(self, error: BaseException) -> str:
+        return str(error)
+
+    def _session_on(self, connection: Db) -> Dialect:
         if is_sqlite(connection):
             from ._sqlite import SqliteSession
+            from ._sqlite_dialect import SqliteDialect
 
-            return SqliteSession(connection, self._pool)
+            return SqliteDialect(SqliteSession(connection, self._pool))
         if _is_instance(connection, "psycopg", "AsyncConnection" if self._pool.is_async else "Connection"):
-            from ._postgres import PostgresSession
+            from ._psycopg import PsycopgSession
 
-            return PostgresSession(connection)
+            return PostgresDialect(PsycopgSession(connection, self._pool.watchdog, self._is_stopped))
         raise _unsupported(connection)
 
 
@@ -85,19 +123,35 @@ class _ConnectionFactory(Database):
     """Keeps one connection until that connection is lost."""
 
     _current: "_SharedConnection | None" = None  # a function may return the same connection to several calls
+    _is_remote = False  # until this is known, the function may return a SQLite connection that is tied to its thread
 
-    async def _acquire(self, deadline: Deadline) -> Session:
+    def alternatives(self, busy: Dialect) -> list[Alternative]:
+        return [partial(_SecondConnection, self._db, self._pool, busy=busy), *super().alternatives(busy)]
+
+    async def _acquire(self, deadline: Deadline) -> Dialect:
         if self._current is None:
-            self._current = _SharedConnection(await self._connect(), self._pool)
+            self._current = _SharedConnection(await self._connect_in_time(), self._pool, self._is_stopped)
         return await self._current._acquire(deadline)
+
+    async def _connect_in_time(self) -> Db:
+        if self._is_remote or self._pool.is_async:
+            attempt = ConnectionAttempt(self._pool, self._connect)
+            return await attempt.result(Deadline(_CONNECT_SECONDS, self._is_stopped))
+        try:
+            connection = await self._connect()
+        except Exception as error:
+            self._is_remote = _is_instance(error, "psycopg", "Error")
+            raise
+        self._is_remote = _is_psycopg(connection)
+        return connection
 
     async def _connect(self) -> Db:
         return await self._pool.result_of(self._db())
 
-    async def _release(self, session: Session) -> None:
+    async def _release(self, dialect: Dialect) -> None:
         if self._current:
-            await self._current._release(session)
-        if session.is_lost():
+            await self._current._release(dialect)
+        if dialect.session.is_lost():
             await self.close()
 
     async def close(self) -> None:
@@ -106,65 +160,158 @@ class _ConnectionFactory(Database):
             await resolve(current._db.close())
 
 
-class _ConnectionPool(Database):
-    """Holds no connection between transactions."""
+class _SecondConnection(_ConnectionFactory):
+    """Calls the application's function while the connection from an earlier call is busy."""
 
-    async def _acquire(self, deadline: Deadline) -> Session:
-        connection = await self._pool.result_of(self._db.getconn(timeout=deadline.remaining()))
+    _is_remote = True
+
+    def __init__(self, db: Db, pool: Pool, is_stopped: Callable[[], bool], *, busy: Dialect) -> None:
+        super().__init__(db, pool, is_stopped)
+        self._busy = busy.session.connection
+
+    async def _connect(self) -> Db:
+        connection = await super()._connect()
+        if connection is self._busy:
+            raise TemporaryFailure("the function always returns the same connection")
+        return connection
+
+
+class _ConnectionPool(Database):
+    """Borrows a connection for each transaction."""
+
+    def __init__(self, db: Db, pool: Pool, is_stopped: Callable[[], bool]) -> None:
+        super().__init__(db, pool, is_stopped)
+        self._reservation = Reservation.of(db)
+        self._is_holder = False
+
+    def reserve(self) -> None:
+        self._is_holder = True
+        self._reservation.hold()
+
+    async def close(self) -> None:
+        if self._is_holder:
+            self._is_holder = False
+            await self._reservation.release()
+
+    async def require_open(self) -> None:
+        if getattr(self._db, "closed", False):
+            await self._reservation.give_back(await self._pool.result_of(self._db.getconn()))
+
+    def alternatives(self, busy: Dialect) -> list[Alternative]:
+        return [partial(_ConnectionPool, self._db, self._pool), *super().alternatives(busy)]
+
+    async def _acquire(self, deadline: Deadline) -> Dialect:
+        connection = await self._reservation.borrow(self._pool, deadline)
         try:
             return self._session_on(connection)
         except TypeError:
-            await resolve(self._db.putconn(connection))
+            await self._reservation.give_back(connection)
             raise
 
-    async def _release(self, session: Session) -> None:
-        await resolve(self._db.putconn(session.connection))
+    async def _release(self, dialect: Dialect) -> None:
+        await self._reservation.give_back(dialect.session.connection)
 
 
 class _SharedConnection(Database):
     """All calls with the same connection take turns, so that none sees or joins the transaction of another."""
 
-    def __init__(self, db: Db, pool: Pool) -> None:
-        super().__init__(db, pool)
-        self._session = self._session_on(db)
+    def __init__(self, db: Db, pool: Pool, is_stopped: Callable[[], bool]) -> None:
+        super().__init__(db, pool, is_stopped)
+        self.dialect = self._session_on(db)
         with _permits_lock:
             self._permits = _permits_by_connection.setdefault(id(db), Permits(1))
 
-    async def _acquire(self, deadline: Deadline) -> Session:
+    async def _acquire(self, deadline: Deadline) -> Dialect:
         if not await self._permits.take(self._pool.new_signal, deadline.remaining()):
             raise TemporaryFailure("another call is using the connection")
-        return self._session
+        return self.dialect
 
-    async def _release(self, session: Session) -> None:
+    async def _release(self, dialect: Dialect) -> None:
         self._permits.give_back()
 
 
-class _ReplaceableConnection(_ConnectionFactory):
-    """Uses the application's psycopg connection, and after its loss a copy."""
+class _ConnectionCopy(_ConnectionFactory):
+    """Opens connections like a psycopg connection."""
 
-    def __init__(self, db: Db, pool: Pool) -> None:
-        from ._postgres import PostgresSession
+    _is_remote = True
 
-        super().__init__(db, pool)
-        self._shared = _SharedConnection(db, pool)
-        self._original = PostgresSession(db)
+    def __init__(self, db: Db, pool: Pool, is_stopped: Callable[[], bool]) -> None:
+        from ._psycopg_settings import ConnectionSettings
 
-    @asynccontextmanager
-    async def session(self, deadline: Deadline) -> AsyncIterator[Session]:
-        if self._original.is_lost():
-            async with super().session(deadline) as session:
-                yield session
-        else:
-            async with self._shared.session(deadline) as session:
-                await self._original.remember_settings()
-                yield session
+        super().__init__(db, pool, is_stopped)
+        self._settings = ConnectionSettings.of(db)
 
     async def _connect(self) -> Db:
-        return await self._original.reconnect()
+        return await self._settings.open_like(self._db)
+
+
+class _ReplaceableConnection(_ConnectionCopy):
+    """Uses the application's psycopg connection, and after its loss a copy."""
+
+    def __init__(self, db: Db, pool: Pool, is_stopped: Callable[[], bool]) -> None:
+        self._original = _SharedConnection(db, pool, is_stopped)
+        super().__init__(db, pool, is_stopped)
+        self._reopening: Deadline | None = None
+
+    @asynccontextmanager
+    async def session(self, deadline: Deadline) -> AsyncIterator[Dialect]:
+        if self._is_original_lost():
+            async with super().session(deadline) as dialect:
+                yield dialect
+            return
+        try:
+            async with self._original.session(deadline) as dialect:
+                await self._settings.remember(dialect.session, is_async=self._pool.is_async)
+                yield dialect
+        finally:
+            self._is_original_lost()
+
+    def alternatives(self, busy: Dialect) -> list[Alternative]:
+        return [partial(_ConnectionCopy, self._db, self._pool)]
+
+    def _is_original_lost(self) -> bool:
+        """Remembers a loss, so that the application can close the lost connection."""
+        self._settings.is_lost |= self._original.dialect.session.is_lost()
+        return self._settings.is_lost
+
+    async def _connect(self) -> Db:
+        connection = await super()._connect()
+        try:
+            await self._settings.restore(self._session_on(connection).session)
+        except BaseException:
+            await resolve(connection.close())
+            raise
+        return connection
+
+    async def _connect_in_time(self) -> Db:
+        self._reopening = self._reopening or Deadline(_REOPEN_SECONDS)
+        try:
+            connection = await super()._connect_in_time()
+        except Exception as error:
+            if not isinstance(error, TemporaryFailure) and not _is_unavailable(error):
+                raise
+            if self._settings.may_lack_hosts() and not self._reopening.remaining():
+                raise SierraError(
+                    f"CONNECTION the lost connection cannot be reopened ({error}): {_USE_POOL}"
+                ) from error
+            raise TemporaryFailure(self._describe_loss(error)) from error
+        self._reopening = None
+        return connection
+
+    def _describe_loss(self, error: BaseException) -> str:
+        return f"{error} (if the database has moved to another host, {_USE_POOL})"
+
+
+def is_function(db: Db) -> bool:
+    return callable(db) and not is_sqlite(db) and not hasattr(db, "getconn")
 
 
 def is_sqlite(db: Db) -> bool:
     return _is_instance(db, "sqlite3", "Connection")
+
+
+def _is_psycopg(db: Db) -> bool:
+    return _is_instance(db, "psycopg", "BaseConnection")
 
 
 def _is_instance(value: object, module: str, name: str) -> bool:
@@ -174,7 +321,7 @@ def _is_instance(value: object, module: str, name: str) -> bool:
 def _is_unavailable(error: Exception) -> bool:
     """Returns whether another attempt to connect can succeed."""
     if _is_instance(error, "sqlite3", "Error"):
-        from ._sqlite import is_busy
+        from ._sqlite_dialect import is_busy
 
         return is_busy(error)
     return (

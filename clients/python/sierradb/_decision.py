@@ -28,6 +28,7 @@ class Outcome(Generic[T]):
         repeated: Whether the outcome is that of an earlier request with the same key.
         partition: The partition of the decision's events, or None if nothing was appended.
         sequence: The partition sequence of the last event, which with a request key is the receipt.
+        read_positions: The sequence of the newest event that the decision has read in each partition.
     """
 
     result: T
@@ -35,6 +36,7 @@ class Outcome(Generic[T]):
     repeated: bool = False
     partition: int | None = field(default=None, compare=False)
     sequence: int | None = field(default=None, compare=False)
+    read_positions: dict[int, int] = field(default_factory=dict, compare=False, repr=False, kw_only=True)
 
 
 class Execution:
@@ -68,7 +70,7 @@ class Execution:
         appended = await self._commit_or_restart()
         if appended is None:
             return None
-        return Outcome(result, appended.versions, partition=appended.partition, sequence=appended.sequence)
+        return self._outcome(result, appended.versions, appended)
 
     async def restart_after(self, error: Exception) -> bool:
         """Prepares the next attempt if inconsistent reads may have caused the decision's exception."""
@@ -101,7 +103,16 @@ class Execution:
         appended = await self._commit_or_restart()
         if appended is None:
             return None
-        return Outcome(parse(receipt)["result"], versions, partition=appended.partition, sequence=appended.sequence)
+        return self._outcome(parse(receipt)["result"], versions, appended)
+
+    def _outcome(self, result: T, versions: dict[str, int], appended: Appended) -> Outcome[T]:
+        return Outcome(
+            result,
+            versions,
+            partition=appended.partition,
+            sequence=appended.sequence,
+            read_positions=self.attempt.read_positions(),
+        )
 
     def _outcome_of(self, receipt: Event) -> Outcome[Json]:
         if receipt.name == "$erased":
@@ -116,6 +127,7 @@ class Execution:
             repeated=True,
             partition=receipt.partition,
             sequence=receipt.sequence,
+            read_positions=self.attempt.read_positions(),
         )
 
 

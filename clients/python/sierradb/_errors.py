@@ -50,6 +50,10 @@ class ProjectionError(SierraError):
         self.event = event
 
 
+class SupersededError(SierraError):
+    """The read model's checkpoint has a higher filter version than this instance."""
+
+
 class ExpiredError(SierraError):
     """Events that a read model may need have expired."""
 

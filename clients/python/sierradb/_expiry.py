@@ -37,6 +37,10 @@ class ExpiryDetector:
         self._prefixes = tuple(prefixes) or ("",)
         self._checked: dict[int, _Checked] = {}
 
+    def forget(self) -> None:
+        """Lets the read model pass the same events again."""
+        self._checked.clear()
+
     async def check(self, call: Call, token: str, page: Page) -> None:
         """Raises ExpiredError if a selected stream has expired events after the token, in the page's partitions."""
         starts = next_sequences(token)

@@ -119,13 +119,18 @@ class Follower:
 
     async def poll(self) -> Page | None:
         """Returns the next page, or None after a stop."""
-        call = Call(self._pool, self._until_stopped, is_consumer=True)
         try:
-            (reply,) = await call.send(
-                [("EFEED", "AFTER", self.token, *self._options, "BLOCK", BLOCK_MILLIS, *PAGE_FIELDS)]
-            )
+            return await self._fetch(self._until_stopped, "BLOCK", BLOCK_MILLIS)
         except RetryTimeoutError:
             return None
+
+    async def poll_without_blocking(self, deadline: Deadline) -> Page:
+        """Returns the next page even if that page is empty, or raises RetryTimeoutError."""
+        return await self._fetch(deadline)
+
+    async def _fetch(self, deadline: Deadline, *options: Argument) -> Page:
+        call = Call(self._pool, deadline, is_consumer=True)
+        (reply,) = await call.send([("EFEED", "AFTER", self.token, *self._options, *options, *PAGE_FIELDS)])
         page = decode_page(reply)
         self.token = page.token
         return page

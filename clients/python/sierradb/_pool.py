@@ -7,14 +7,14 @@ import re
 import threading
 import time
 from abc import ABC, abstractmethod
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Callable, Coroutine, Hashable, Sequence
 from contextlib import asynccontextmanager
 from contextvars import ContextVar
 from typing import Any, ClassVar
 
 import redis
 
-from ._blocking import refuse_async, resolve
+from ._blocking import refuse_async, resolve, run, start_thread
 from ._connection import AsyncConnection, BlockingConnection, Connection
 from ._deadline import STOP_POLL_SECONDS, Deadline
 from ._endpoint import Endpoint
@@ -25,6 +25,7 @@ from ._shortcut import Shortcut
 from ._signal import AsyncSignal, BlockingSignal, Signal
 from ._tls import TlsContexts
 from ._turns import Turns
+from ._watchdog import Watchdog
 
 _HANDSHAKE_SECONDS = 5
 _TRUSTED_IDLE_SECONDS = 0.01  # connections in constant use skip the system call that checks them
@@ -33,6 +34,7 @@ _CONCURRENT_HANDSHAKES = 4  # for each node
 _LEAVE_SECONDS = 20  # how long `close` waits for a consumer after its grace period
 
 _is_inside_consumer = ContextVar("sierradb_is_inside_consumer", default=False)
+_background_tasks: set[asyncio.Task[None]] = set()  # an event loop keeps only weak references
 
 
 class Pool(ABC):
@@ -49,6 +51,7 @@ class Pool(ABC):
         self.is_closed = False
         self.consistent_scan = Shortcut()
         self.append_many = Shortcut()
+        self.divergence_check = Shortcut()
         self._slot_count = min(endpoints[0].max_connections, _MAX_SLOTS)
         self._owner: object = None
         self._idle: list[list[Connection]] = []
@@ -70,6 +73,9 @@ class Pool(ABC):
             self._tls = TlsContexts()
             self._consumers = {}
             self.turns = Turns(self.new_signal)
+            self.watchdog = Watchdog()
+            self.checkpoint_polls: dict[Hashable, Any] = {}
+            self.checkpoint_polls_lock = threading.Lock()
             self._reset_slots()
             self._owner = owner
 
@@ -198,6 +204,10 @@ class Pool(ABC):
     def new_signal(self) -> Signal: ...
 
     @abstractmethod
+    def start_background(self, work: Coroutine[object, None, None]) -> Callable[[], object]:
+        """Runs a coroutine in a new thread or task. Returns a function that cancels a task, but no thread."""
+
+    @abstractmethod
     async def result_of(self, returned: object) -> Any:
         """Awaits what a function of the application has returned. A blocking pool refuses awaitables."""
 
@@ -248,6 +258,10 @@ class BlockingPool(Pool):
     def new_signal(self) -> Signal:
         return BlockingSignal()
 
+    def start_background(self, work: Coroutine[object, None, None]) -> Callable[[], object]:
+        start_thread(lambda: run(work), "sierradb-background")
+        return lambda: None
+
     async def result_of(self, returned: object) -> Any:
         refuse_async(returned)
         return returned
@@ -280,6 +294,12 @@ class AsyncPool(Pool):
 
     def new_signal(self) -> Signal:
         return AsyncSignal()
+
+    def start_background(self, work: Coroutine[object, None, None]) -> Callable[[], object]:
+        task = asyncio.create_task(work)
+        _background_tasks.add(task)
+        task.add_done_callback(_background_tasks.discard)
+        return task.cancel
 
     async def result_of(self, returned: object) -> Any:
         return await resolve(returned)

@@ -1,54 +1,83 @@
-"""The checkpoint table of read models, on one connection of the application's driver."""
+"""What a read model needs from one connection of the application's driver."""
 
 from abc import ABC, abstractmethod
-from contextlib import AbstractAsyncContextManager
+from collections.abc import Callable
+from contextlib import AbstractAsyncContextManager, AbstractContextManager, nullcontext
 from typing import Any, TypeAlias
 
 from ._deadline import Deadline
 
 Db: TypeAlias = Any  # a connection, a pool or a function: the client depends on no driver
 
-TABLE = "sierradb_read_models"
-CREATE_TABLE = f"CREATE TABLE IF NOT EXISTS {TABLE} (name TEXT PRIMARY KEY, token TEXT NOT NULL)"
-INSERT_ROW = f"INSERT INTO {TABLE} (name, token) VALUES (?, '') ON CONFLICT DO NOTHING"
-SELECT_TOKEN = f"SELECT token FROM {TABLE} WHERE name = ?"
-REPLACE_TOKEN = f"UPDATE {TABLE} SET token = ? WHERE name = ? AND token = ?"
+LOCK_WAIT_SECONDS = 5  # for a lock or a free connection, before the next attempt
 
 IN_TRANSACTION = "the connection is inside a transaction: commit first, or pass a connection that no other code uses"
 TRANSACTION_RULE = "a handler must not commit, roll back, or ignore an error that aborts the transaction"
 
 
+class TemporaryFailure(Exception):
+    """The database is unreachable or busy. The outcome of a commit is unknown."""
+
+
+class Contention(TemporaryFailure):
+    """Another transaction has locked or changed the checkpoint, which is normal among several instances."""
+
+
+class Silence(TemporaryFailure):
+    """The database has not answered an attempt to connect."""
+
+
 class Session(ABC):
-    """Each method leaves the connection's settings and transaction state as it has found them."""
+    """Runs statements and transactions, and leaves the connection's settings and transaction state unchanged.
+
+    A session knows its driver, and its `Dialect` knows the SQL.
+    """
 
     def __init__(self, connection: Db) -> None:
         self.connection = connection
 
     @abstractmethod
-    async def read_token(self, name: str, deadline: Deadline) -> str | None:
-        """Returns the latest committed token, or None if the table or the row is missing."""
+    async def query(self, sql: str, *values: str) -> list[Any]:
+        """Returns the rows as tuples. The statement has the database's own placeholders."""
 
     @abstractmethod
-    async def create_checkpoint(self, name: str, deadline: Deadline) -> None:
-        """Creates the table and the row, unless another instance does so first."""
+    async def execute(self, sql: str, *values: str) -> int:
+        """Returns the number of changed rows."""
 
     @abstractmethod
-    def advance(self, name: str, old: str, new: str, deadline: Deadline) -> AbstractAsyncContextManager[bool]:
-        """Returns a transaction that replaces the token, and that the code inside cannot commit.
+    def reading(self, deadline: Deadline) -> AbstractAsyncContextManager[bool]:
+        """Surrounds queries. The value is True if they run inside a transaction of the application."""
 
-        The value is False if the stored token is not `old`.
-        """
+    @abstractmethod
+    def transaction(self, deadline: Deadline) -> AbstractAsyncContextManager[None]:
+        """Commits unless the code inside raises. Rejects a connection that is inside a transaction."""
+
+    @abstractmethod
+    def supervising_handlers(self) -> AbstractContextManager[None]:
+        """Surrounds the application's code, and detects or prevents the mistakes that are specific to the driver."""
 
     @abstractmethod
     def check_transaction(self) -> None:
         """Raises an error if a handler has broken the transaction."""
 
-    @abstractmethod
-    def is_temporary(self, error: BaseException) -> bool:
-        """Returns whether a later transaction can succeed."""
+    def sql_state(self, error: BaseException) -> str:
+        """Returns the SQLSTATE of a driver's error, or an empty string."""
+        return ""
 
     def is_lost(self) -> bool:
         return False
+
+    def is_awaiting_reply(self) -> bool:
+        """Returns whether a statement is in flight. Any thread can call this method."""
+        return False
+
+    def discard(self) -> None:
+        """Closes the connection without waiting for the server, so that `is_lost` is true."""
+        return
+
+    def cut_when(self, is_overdue: Callable[[], bool]) -> AbstractContextManager[None]:
+        """Cuts a network connection if the condition becomes true while the code inside runs."""
+        return nullcontext()
 
 
 def as_text(value: str | bytes) -> str:

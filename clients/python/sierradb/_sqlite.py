@@ -1,4 +1,4 @@
-"""Read models on the module sqlite3."""
+"""Sessions on the module sqlite3."""
 
 import sqlite3
 import sys
@@ -10,17 +10,8 @@ from typing import Any
 from ._blocking import call_in_thread
 from ._deadline import Deadline
 from ._pool import Pool
-from ._session import (
-    CREATE_TABLE,
-    IN_TRANSACTION,
-    INSERT_ROW,
-    REPLACE_TOKEN,
-    SELECT_TOKEN,
-    TABLE,
-    TRANSACTION_RULE,
-    Session,
-    as_text,
-)
+from ._session import IN_TRANSACTION, TRANSACTION_RULE, Session
+from ._sqlite_dialect import is_busy
 
 _LOCK_POLL_SECONDS = 0.005
 
@@ -29,43 +20,25 @@ class SqliteSession(Session):
     def __init__(self, connection: sqlite3.Connection, pool: Pool) -> None:
         super().__init__(connection)
         self._pool = pool
+        self._read_deadline = Deadline(0)
 
-    async def read_token(self, name: str, deadline: Deadline) -> str | None:
+    async def query(self, sql: str, *values: str) -> list[Any]:
+        if self.connection.in_transaction:
+            return self._query(sql, *values)
+        return await self._query_when_unlocked(self._read_deadline, sql, *values)
+
+    async def execute(self, sql: str, *values: str) -> int:
+        with closing(self.connection.cursor()) as cursor:
+            return int(cursor.execute(sql, values).rowcount)
+
+    @asynccontextmanager
+    async def reading(self, deadline: Deadline) -> AsyncIterator[bool]:
+        self._read_deadline = deadline
         with self._outside_transaction():
-            try:
-                rows = await self._query_when_unlocked(deadline, SELECT_TOKEN, name)
-            except sqlite3.OperationalError as error:
-                if _is_table_missing(error):
-                    return None
-                raise
-        return as_text(rows[0][0]) if rows else None
-
-    async def create_checkpoint(self, name: str, deadline: Deadline) -> None:
-        async with self._transaction(deadline):
-            self._query(CREATE_TABLE)
-            self._query(INSERT_ROW, name)
+            yield False
 
     @asynccontextmanager
-    async def advance(self, name: str, old: str, new: str, deadline: Deadline) -> AsyncIterator[bool]:
-        async with self._transaction(deadline):
-            is_replaced = self.connection.execute(REPLACE_TOKEN, (new, name, old)).rowcount == 1
-            self._query("SAVEPOINT sierradb_page")
-            with self._commits_prevented():
-                yield is_replaced
-            try:
-                self._query("RELEASE sierradb_page")
-            except sqlite3.OperationalError as error:  # sqlite3 has begun another transaction after a rollback
-                raise RuntimeError(TRANSACTION_RULE) from error
-
-    def check_transaction(self) -> None:
-        if not self.connection.in_transaction:
-            raise RuntimeError(TRANSACTION_RULE)
-
-    def is_temporary(self, error: BaseException) -> bool:
-        return is_busy(error) or _is_table_missing(error)
-
-    @asynccontextmanager
-    async def _transaction(self, deadline: Deadline) -> AsyncIterator[None]:
+    async def transaction(self, deadline: Deadline) -> AsyncIterator[None]:
         with self._outside_transaction():
             await self._query_when_unlocked(deadline, "BEGIN IMMEDIATE")
             try:
@@ -75,6 +48,10 @@ class SqliteSession(Session):
                 if self.connection.in_transaction:
                     self._query("ROLLBACK")
                 raise
+
+    def check_transaction(self) -> None:
+        if not self.connection.in_transaction:
+            raise RuntimeError(TRANSACTION_RULE)
 
     @contextmanager
     def _outside_transaction(self) -> Iterator[None]:
@@ -95,7 +72,7 @@ class SqliteSession(Session):
             self.connection.autocommit = False
 
     @contextmanager
-    def _commits_prevented(self) -> Iterator[None]:
+    def supervising_handlers(self) -> Iterator[None]:
         """An early commit would store the token with only a part of its page."""
         if self._allows_other_threads:
             # An authorizer could deadlock with the GIL. This unfinished statement blocks commits, but also savepoints.
@@ -131,16 +108,6 @@ class SqliteSession(Session):
         with closing(self.connection.cursor()) as cursor:
             cursor.row_factory = None
             return list(cursor.execute(sql, values))
-
-
-def is_busy(error: BaseException) -> bool:
-    """The second message comes from a shared cache."""
-    messages = ("database is locked", "database table is locked: ")
-    return isinstance(error, sqlite3.OperationalError) and str(error).startswith(messages)
-
-
-def _is_table_missing(error: BaseException) -> bool:
-    return str(error) == f"no such table: {TABLE}"
 
 
 def _deny_transactions(action: int, *details: object) -> int:

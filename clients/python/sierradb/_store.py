@@ -20,6 +20,7 @@ from ._member import Handler, Member, WorkOptions, require_handler
 from ._projection import Projection, ProjectionHandler, ProjectOptions
 from ._read_model_wait import ReadModelWait
 from ._reads import Range
+from ._reset import Reset
 from ._session import Db
 from ._transaction import Transaction
 from ._worker import Worker
@@ -165,6 +166,8 @@ class Store(BaseStore):
         on_deletion: ProjectionHandler | None = None,
         allow_expired: bool = False,
         until_caught_up: bool = False,
+        schema: str | None = None,
+        create_table: bool = True,
         stop: threading.Event | None = None,
     ) -> None:
         """Applies each event exactly once to a SQL read model, until `stop` is set. Any number of instances can run.
@@ -177,22 +180,47 @@ class Store(BaseStore):
             on_deletion: Like `handler`, for the tombstones `StreamErased` and `StreamTrimmed`. Part of the filter.
             allow_expired: Skips expired events instead of raising `ExpiredError`.
             until_caught_up: Returns once the read model has reached the end of the feed.
+            schema: The schema of the checkpoint table, or an attached database of SQLite. By default, the database
+                resolves the table's name once.
+            create_table: Whether to create a missing checkpoint table at the start. Pass False if migrations manage
+                the database, so that a dropped table cannot make the read model apply all events again.
 
         Raises:
-            ProjectionError: A handler has failed, and its page is rolled back.
+            ProjectionError: A handler has failed and its page is rolled back, or the checkpoint table is missing.
+            SupersededError: With `until_caught_up`, the checkpoint has a higher filter version. Otherwise the call
+                then only waits for its stop.
             ExpiredError: Events under the filter's prefixes have expired before the read model has passed them.
             DivergedError: A restore has removed events that the read model has passed.
         """
-        options = ProjectOptions(handler, filter, on_deletion, allow_expired, until_caught_up)
+        options = ProjectOptions(handler, filter, on_deletion, allow_expired, until_caught_up, schema, create_table)
         run(Projection(self._pool, name, db, options, self._stop_condition(stop)).run())
 
-    def wait_for(self, name: str, db: Db, outcome: Outcome[T], timeout: float = 5) -> None:
+    def wait_for(
+        self, name: str, db: Db, outcome: Outcome[T], timeout: float = 5, *, schema: str | None = None
+    ) -> None:
         """Waits until a read model shows a decision, whichever process runs `project`.
 
+        If the decision has appended nothing, waits for the events that the decision has read.
+
         Raises:
+            DivergedError: A restore has removed events that the read model has passed.
             ReadModelTimeoutError: The read model has not passed the decision's events within `timeout` seconds.
         """
-        ReadModelWait(self._pool, name, db, outcome, timeout).block()
+        run(ReadModelWait(self._pool, name, db, outcome, timeout, schema).run())
+
+    def reset(self, name: str, db: Db, clear: Callable[[Db], object], *, schema: str | None = None) -> None:
+        """Empties a read model and rewinds its checkpoint, in one transaction. Running instances then start again.
+
+        Args:
+            clear: Receives a connection inside the transaction, and deletes the read model's rows. Like a handler,
+                the function cannot commit, and can run more than once.
+            schema: The schema of the checkpoint table, as for `project`.
+
+        Raises:
+            ProjectionError: The checkpoint does not exist, or `clear` has failed. Nothing has changed.
+            RetryTimeoutError: The database was busy or unavailable for the store's timeout.
+        """
+        run(Reset(self._pool, name, db, clear, schema).run(self._timeout))
 
     def work(
         self,

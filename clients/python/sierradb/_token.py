@@ -7,17 +7,42 @@ from ._errors import SierraError
 
 _FORMAT = b"\x01"
 _HASH_BYTES = 4
+_MALFORMED = "INVALIDARG the token is malformed, or needs a newer client"
+
+
+def position_of(token: str) -> str:
+    """Returns the token without its filter version, which is empty before the first event."""
+    return token.partition(".")[0]
+
+
+def version_of(token: str) -> int:
+    try:
+        return int(token.partition(".")[2] or 0)
+    except ValueError as error:
+        raise SierraError(_MALFORMED) from error
+
+
+def rewound(token: str) -> str:
+    """Returns what a checkpoint stores before the first event, with the filter version of the token."""
+    version = version_of(token)
+    return f".{version}" if version else ""
+
+
+def is_before(token: str, other: str) -> bool:
+    """Returns whether the other token has passed an event that this token has not."""
+    sequences = next_sequences(token)
+    return any(sequences.get(partition, 0) < sequence for partition, sequence in next_sequences(other).items())
 
 
 def next_sequences(token: str) -> dict[int, int]:
     """Returns the first sequence that the token has not passed, for each partition in which that is not 0."""
-    if not token:
+    encoded = position_of(token)
+    if not encoded:
         return {}
-    encoded, _, _filter_version = token.partition(".")
     try:
         return _parse(BytesIO(base64.urlsafe_b64decode(encoded + "==")))
     except ValueError as error:
-        raise SierraError("INVALIDARG the token is malformed, or needs a newer client") from error
+        raise SierraError(_MALFORMED) from error
 
 
 def _parse(content: BytesIO) -> dict[int, int]:

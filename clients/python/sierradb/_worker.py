@@ -2,6 +2,7 @@
 
 import queue
 import threading
+from contextvars import copy_context
 
 from ._base_worker import BaseWorker
 from ._blocking import refuse_async, refuse_generator, run, start_thread
@@ -66,7 +67,7 @@ class Worker(BaseWorker):
     def _handle(self, event: Event) -> None:
         try:
             with self._time_limit():
-                result = self._handler(event)
+                result = copy_context().run(self._handler, event)  # no variable leaks into the next event
         except Exception as error:
             self._reject(event, error)
         except BaseException as error:

@@ -1,17 +1,15 @@
 """Tests against the server at STORE_URL, with SQLite and the PostgreSQL server at POSTGRES_URL."""
 
 import asyncio
-import os
 import sqlite3
-import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 from functools import partial
-from uuid import uuid4
 
 import psycopg
 import pytest
+from bookings import BOOKED, bookings, insert, only_postgres, only_sqlite
 from psycopg_pool import AsyncConnectionPool, ConnectionPool
 from sierradb import (
     AsyncStore,
@@ -21,79 +19,10 @@ from sierradb import (
     ProjectionError,
     ReadModelTimeoutError,
     SierraError,
-    Store,
 )
 
-BOOKED = NewEvent("Booked")
-CREATE = "CREATE TABLE bookings (version INTEGER)"
 DISCONNECT = "SELECT pg_terminate_backend(pg_backend_pid())"
 DEADLOCK = "DO $$ BEGIN RAISE deadlock_detected; END $$"
-MODES = {
-    "sqlite": {},
-    "sqlite-threads": {"check_same_thread": False, "isolation_level": None},
-    "postgres": {"row_factory": psycopg.rows.dict_row, "cursor_factory": psycopg.RawCursor},
-    "postgres-autocommit": {"autocommit": True},
-}
-if sys.version_info >= (3, 12):
-    MODES |= {"sqlite-autocommit": {"autocommit": True}, "sqlite-manual": {"autocommit": False}}
-
-only_sqlite = pytest.mark.parametrize("open_db", ["sqlite"], indirect=True)
-only_postgres = pytest.mark.parametrize("open_db", ["postgres"], indirect=True)
-
-
-@pytest.fixture
-def dsn():
-    """Selects a new schema."""
-    url = os.environ.get("POSTGRES_URL") or pytest.skip("POSTGRES_URL is not set")
-    schema = f"test_{uuid4().hex}"
-    with psycopg.connect(url, autocommit=True) as admin:
-        admin.execute(f"CREATE SCHEMA {schema}")
-        yield psycopg.conninfo.make_conninfo(url, options=f"-c search_path={schema}")
-        admin.execute(f"DROP SCHEMA {schema} CASCADE")
-
-
-@pytest.fixture(params=MODES)
-def open_db(request, tmp_path):
-    if request.param.startswith("sqlite"):
-        connect = partial(sqlite3.connect, tmp_path / "db", timeout=60, **MODES[request.param])
-    else:
-        connect = partial(psycopg.connect, request.getfixturevalue("dsn"), **MODES[request.param])
-    with closing(connect()) as db:
-        db.execute(CREATE)
-        db.commit()
-    return connect
-
-
-@pytest.fixture
-def db(open_db):
-    with closing(open_db()) as db:
-        yield db
-
-
-@pytest.fixture
-def store(url):
-    with Store.connect(url, timeout=120) as store:
-        yield store
-
-
-@pytest.fixture
-def outcome(store, stream):
-    return store.execute(lambda tx: tx.append(stream, BOOKED, BOOKED), key=stream + "request")
-
-
-@pytest.fixture
-def catch_up(store, stream, outcome):
-    return partial(store.project, "bookings", filter=Filter(prefixes=[stream]), until_caught_up=True)
-
-
-def insert(db, event):
-    return db.execute(f"INSERT INTO bookings VALUES ({event.version})")
-
-
-def bookings(open_db):
-    with closing(open_db()) as db:
-        rows = db.execute("SELECT version FROM bookings ORDER BY version").fetchall()
-    return [row["version"] if isinstance(row, dict) else row[0] for row in rows]
 
 
 def failing_once(statement):
@@ -159,10 +88,9 @@ def test_wait_sees_only_committed_tokens(store, catch_up, outcome, db):
 
 
 @only_postgres
-def test_wait_ends_although_the_database_hangs(connect, url, catch_up, outcome, dsn, db, request):
+def test_wait_ends_although_the_database_hangs(connect, url, catch_up, outcome, dsn, db, driver):
     catch_up(db, insert)
     db.execute("LOCK sierradb_read_models")
-    driver = psycopg.AsyncConnection if "AsyncStore" in request.node.name else psycopg.Connection
     store = connect(url)
     with pytest.raises(ReadModelTimeoutError):
         store.wait_for("bookings", partial(driver.connect, dsn), outcome, timeout=0)

@@ -2,6 +2,7 @@ import asyncio
 import sys
 import threading
 import time
+from contextvars import ContextVar
 from datetime import timedelta
 from types import SimpleNamespace
 
@@ -387,3 +388,20 @@ def test_delay_takes_seconds_and_refuses_other_values():
     for after in ("30", None, True, float("nan")):
         with pytest.raises((TypeError, ValueError), match="Delay"):
             Delay(after, "")
+
+
+@pytest.mark.parametrize("concurrency", [1, 2])
+def test_each_event_gets_a_fresh_copy_of_the_context(server, stop, concurrency):
+    tenant, seen = ContextVar("tenant"), []
+
+    def handle(event):
+        seen.append(tenant.get())
+        tenant.set("handler")
+        if len(seen) == 3:
+            stop.set()
+
+    tenant.set("caller")
+    server.script("EFEED", page("a", "a", "a"))
+    with Store.connect(server.url) as store:
+        store.work("group", handler=handle, concurrency=concurrency, stop=stop)
+    assert [*seen, tenant.get()] == ["caller"] * 4

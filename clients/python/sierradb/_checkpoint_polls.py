@@ -1,0 +1,221 @@
+"""Reads a checkpoint for the calls that wait for a read model."""
+
+import inspect
+from collections.abc import AsyncIterator, Callable, Hashable
+from contextlib import asynccontextmanager
+from contextvars import copy_context
+from dataclasses import dataclass
+from typing import Protocol
+
+from ._call import Call
+from ._checkpoint import Checkpoint, TableMissingError
+from ._database import Database, is_function, is_sqlite
+from ._deadline import Deadline
+from ._errors import DivergedError, SierraError
+from ._permits import Permits
+from ._pool import Pool
+from ._session import Db, TemporaryFailure
+from ._signal import Signal
+from ._token import position_of, version_of
+
+_LAST_QUERY_SECONDS = 0.5  # lets a responsive database finish, so that the connection is idle afterwards
+_MIN_PATIENCE_SECONDS = 0.05  # of one poll, for a connection or a lock
+_MAX_PATIENCE_SECONDS = 0.2
+_STALLED_SECONDS = 2  # after which new waiters do not queue behind a poll
+_IDLE_SECONDS = 1
+_DIVERGENCE_CHECK_SECONDS = 1
+
+
+class Reading:
+    """The result of one poll: the stored token, or why there is none."""
+
+    def __init__(self, token: str | None, obstacle: str = "") -> None:
+        self.token = token
+        self.obstacle = obstacle
+        self._checking = Permits(1)
+        self._is_diverged: bool | None = None
+
+    async def is_diverged(self, pool: Pool) -> bool:
+        """Asks the store once for all waiters. Returns False if the store gives no answer."""
+        if not await self._checking.take(pool.new_signal, _DIVERGENCE_CHECK_SECONDS):
+            return False
+        try:
+            if self._is_diverged is None:
+                self._is_diverged = await _is_diverged(pool, self.token or "")
+            return self._is_diverged
+        finally:
+            self._checking.give_back()
+
+
+async def _is_diverged(pool: Pool, token: str) -> bool:
+    """The server accepts the token without its filter from a higher filter version."""
+    if not position_of(token) or not pool.divergence_check.is_available():
+        return False
+    limit = Deadline(_DIVERGENCE_CHECK_SECONDS)
+    deadline = Deadline(_DIVERGENCE_CHECK_SECONDS, lambda: not limit.remaining())  # a stop blames no node
+    poll = ("EFEED", "AFTER", token, "FILTERVERSION", version_of(token) + 1, "COUNT", 1, "FIELDS", 1, "stream_version")
+    try:
+        pool.require_open()
+        await Call(pool, deadline).send([poll])
+    except DivergedError:
+        return True
+    except SierraError as error:
+        if error.code == "NOPERM":
+            pool.divergence_check.suspend()
+    return False
+
+
+class Polls(Protocol):
+    async def next(self, pause: float, deadline: Deadline) -> Reading | None:
+        """Returns a poll that begins after this call and within `pause` seconds, or None if the database is silent."""
+
+
+@asynccontextmanager
+async def polls_of(pool: Pool, name: str, db: Db, schema: str | None) -> AsyncIterator[Polls]:
+    """Waiters share their polls if they pass the same `db`, because another `db` may lead to a lagging replica."""
+    if is_sqlite(db) and not pool.is_async:  # the connection can be tied to the caller's thread
+        yield _Reader(pool, name, db, schema, lambda: False)
+        return
+    key = (name, schema, _identity_of(db))
+    pool.adopt()
+    with pool.checkpoint_polls_lock:
+        polls = pool.checkpoint_polls.get(key)
+        if polls is None or polls.is_stalled():
+            polls = pool.checkpoint_polls[key] = _SharedPolls(pool, key, name, db, schema)
+        polls.waiters += 1
+    try:
+        yield polls
+    finally:
+        await polls.leave()
+
+
+def _identity_of(db: Db) -> Hashable:
+    """A function can select its database by a context variable, such as the tenant of a request."""
+    if not is_function(db):
+        return id(db)
+    variables = frozenset((variable, id(value)) for variable, value in copy_context().items())
+    return db if inspect.ismethod(db) else id(db), variables
+
+
+class _Reader:
+    """Polls in the caller's thread or task."""
+
+    def __init__(self, pool: Pool, name: str, db: Db, schema: str | None, is_stopped: Callable[[], bool]) -> None:
+        self._pool = pool
+        self._schema = schema
+        self._checkpoint = Checkpoint(name, schema)
+        self.database = Database.of(db, pool, is_stopped)
+
+    async def next(self, pause: float, deadline: Deadline) -> Reading:
+        await self._pool.sleep(pause)
+        return await self.read(deadline.remaining())
+
+    async def read(self, seconds_left: float) -> Reading:
+        patience = max(_MIN_PATIENCE_SECONDS, min(seconds_left, _MAX_PATIENCE_SECONDS))
+        try:
+            async with self.database.session(Deadline(patience)) as dialect:
+                token = await self._checkpoint.read(dialect, Deadline(patience))
+        except TemporaryFailure as failure:
+            return Reading(None, f"the database is unavailable ({failure})")
+        except TableMissingError:
+            self._checkpoint = Checkpoint(self._checkpoint.name, self._schema)
+            token = None
+        return Reading(token, "the database has no read model of that name" if token is None else "")
+
+
+@dataclass(eq=False)
+class _Request:
+    due: Deadline
+    deadline: Deadline
+    answered: Signal
+    reading: Reading | None = None
+    error: BaseException | None = None
+
+
+class _SharedPolls:
+    """Polls in another thread or task, so that neither a silent database nor a canceled waiter delays any waiter."""
+
+    def __init__(self, pool: Pool, key: Hashable, name: str, db: Db, schema: str | None) -> None:
+        self.waiters = 0
+        self._pool = pool
+        self._key = key
+        self._lock = pool.checkpoint_polls_lock
+        self._reader = _Reader(pool, name, db, schema, lambda: not self.waiters)
+        self._requests: list[_Request] = []
+        self._changed = pool.new_signal()
+        self._ended = pool.new_signal()
+        self._stalls: Deadline | None = None  # set during a poll
+        self._is_silent = False
+        self._cancel: Callable[[], object] | None = None
+
+    def is_stalled(self) -> bool:
+        stalls = self._stalls
+        return stalls is not None and not stalls.remaining()
+
+    async def next(self, pause: float, deadline: Deadline) -> Reading | None:
+        request = _Request(Deadline(pause), deadline, self._pool.new_signal())
+        with self._lock:
+            self._requests.append(request)
+            self._cancel = self._cancel or self._pool.start_background(self._serve())
+        self._changed.set()
+        try:
+            self._is_silent = not await request.answered.wait(deadline.remaining() + _LAST_QUERY_SECONDS)
+        finally:
+            with self._lock:
+                if request in self._requests:
+                    self._requests.remove(request)
+        if request.error:
+            raise request.error
+        return request.reading
+
+    async def leave(self) -> None:
+        """The last waiter waits for the connection to become idle."""
+        with self._lock:
+            self.waiters -= 1
+            if self.waiters:
+                return
+            if self._pool.checkpoint_polls.get(self._key) is self:
+                del self._pool.checkpoint_polls[self._key]
+        self._changed.set()
+        if self._cancel is None:
+            return
+        has_ended = False
+        try:
+            # psycopg would cancel whichever query runs on the connection, so the task may first end by itself.
+            has_ended = not self._is_silent and await self._ended.wait(_LAST_QUERY_SECONDS)
+        finally:
+            if not has_ended:
+                self._cancel()
+
+    async def _serve(self) -> None:
+        try:
+            while requests := await self._take_due_requests():
+                await self._answer(requests)
+        finally:
+            try:
+                await self._reader.database.close()
+            finally:
+                self._ended.set()
+
+    async def _take_due_requests(self) -> list[_Request]:
+        """Returns all requests as soon as one is due, or none after the last waiter has left."""
+        while True:
+            self._changed.clear()
+            with self._lock:
+                pause = min((request.due.remaining() for request in self._requests), default=_IDLE_SECONDS)
+                if not pause or not self.waiters:
+                    requests, self._requests = self._requests, []
+                    return requests
+            await self._changed.wait(pause)
+
+    async def _answer(self, requests: list[_Request]) -> None:
+        reading = error = None
+        self._stalls = Deadline(_STALLED_SECONDS)
+        try:
+            reading = await self._reader.read(max(request.deadline.remaining() for request in requests))
+        except Exception as failure:
+            error = failure
+        self._stalls = None
+        for request in requests:
+            request.reading, request.error = reading, error
+            request.answered.set()

@@ -1,0 +1,165 @@
+"""The SQL and the error codes of PostgreSQL. All settings are local to a transaction, as PgBouncer requires."""
+
+import math
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from typing import NamedTuple
+from weakref import WeakKeyDictionary
+
+from ._deadline import Deadline
+from ._dialect import Dialect, Location, table_in
+from ._session import IN_TRANSACTION, TRANSACTION_RULE, Db, Session, as_text
+
+_IDLE_MILLIS = 30_000  # after which the server frees the checkpoint of an instance that is frozen or unreachable
+_MIN_LOCK_MILLIS = 50
+
+_SERIALIZATION_FAILURE = "40001"
+_TEMPORARY = (_SERIALIZATION_FAILURE, "40P01", "55P03")  # also a deadlock and a lock timeout
+_CANCELED = "57014"  # by a statement timeout that is shorter than the wait for a lock
+_CREATED_CONCURRENTLY = ("23505", "42P07", "42710")
+_MISSING = ("42P01", "3F000")  # the table or its schema
+_UNUSABLE = ("25006", "25P03", "57P0", "08")  # read-only, idle for too long, shut down, disconnected
+_NO_SUCH_CURSOR = "34000"
+
+# OFFSET makes the subquery read the settings before the outer query changes them.
+_BEGIN = """
+    SELECT pg_backend_pid(), isolation, search_path, lock_timeout, idle_timeout,
+        set_config('lock_timeout', $1, true),
+        CASE WHEN idle_timeout = $2 THEN set_config('idle_in_transaction_session_timeout', $3, true) END
+    FROM (
+        SELECT current_setting('transaction_isolation') AS isolation, current_setting('search_path') AS search_path,
+            current_setting('lock_timeout') AS lock_timeout,
+            current_setting('idle_in_transaction_session_timeout') AS idle_timeout
+        OFFSET 0
+    ) AS settings"""
+
+_LIMIT_DEFAULT_IDLE_TIME = f"""
+    SELECT set_config(name, '{_IDLE_MILLIS}', true) FROM pg_settings
+    WHERE name = 'idle_in_transaction_session_timeout'
+        AND source NOT IN ('global', 'database', 'user', 'database user', 'client', 'session')
+        AND CASE WHEN vartype = 'integer' THEN setting::bigint NOT BETWEEN 1 AND {_IDLE_MILLIS} END"""
+
+# An early COMMIT would store the token with only a part of its page. COMMIT evaluates this cursor, and therefore fails.
+_PREVENT_COMMIT = "DECLARE sierradb_page CURSOR WITH HOLD FOR SELECT current_setting('a handler must not commit')"
+_ALLOW_COMMIT = "CLOSE sierradb_page"
+
+# Deferred triggers keep the handler's search path until the commit.
+_RESTORE_SEARCH_PATH = """
+    SELECT pg_catalog.set_config('search_path', {original}, false), pg_catalog.set_config('search_path', path, true)
+    FROM (SELECT pg_catalog.current_setting('search_path') AS path OFFSET 0) AS handler WHERE path <> {original}"""
+
+_FIND_TABLE = """
+    SELECT nspname::text, current_schema()::text
+    FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = to_regclass($1)"""
+
+_IDLE_SECONDS = """
+    SELECT CASE WHEN state LIKE 'idle%' THEN extract(epoch FROM clock_timestamp() - state_change) ELSE 0 END::float8
+    FROM pg_stat_activity WHERE pid = $1::integer AND pid <> pg_backend_pid()"""
+
+
+class _IdleTimeout(NamedTuple):
+    """The value that a connection has, and whether that value is a default of the server that must be lowered."""
+
+    value: str = ""
+    needs_limit: bool = False
+
+
+_idle_timeouts: WeakKeyDictionary[Db, _IdleTimeout] = WeakKeyDictionary()  # pg_settings takes a millisecond
+
+
+class PostgresDialect(Dialect):
+    row_lock = "FOR UPDATE"
+
+    def __init__(self, session: Session) -> None:
+        super().__init__(session)
+        self._isolation = self._search_path = self._lock_timeout = ""  # as the transaction has found them
+
+    def parameter(self, number: int) -> str:
+        return f"${number}"
+
+    @asynccontextmanager
+    async def reading(self, deadline: Deadline) -> AsyncIterator[None]:
+        async with self.session.reading(deadline) as is_nested:
+            await self._begin(deadline, limits_idle_time=not is_nested)
+            if is_nested and self._isolation != "read committed":
+                raise ValueError(IN_TRANSACTION)
+            yield
+            if is_nested:
+                await self.session.execute(self._restore_lock_timeout())
+
+    @asynccontextmanager
+    async def transaction(self, deadline: Deadline, locked_table: str | None = None) -> AsyncIterator[None]:
+        async with self.session.transaction(deadline):
+            if locked_table:
+                await self._lock_before_snapshot(locked_table, deadline)
+            await self._begin(deadline, limits_idle_time=True)
+            yield
+
+    @asynccontextmanager
+    async def running_handlers(self) -> AsyncIterator[None]:
+        await self.session.execute(f"{self._restore_lock_timeout()}; {_PREVENT_COMMIT}")
+        with self.session.supervising_handlers():
+            yield
+        restore_search_path = _RESTORE_SEARCH_PATH.format(original=_literal(self._search_path))
+        try:
+            await self.session.execute(f"{_ALLOW_COMMIT}; {restore_search_path}")
+        except Exception as error:
+            if self.session.sql_state(error) == _NO_SUCH_CURSOR:  # another transaction has begun after a rollback
+                raise RuntimeError(TRANSACTION_RULE) from error
+            raise
+
+    async def find_table(self, schema: str | None) -> Location | None:
+        for found, current in await self.session.query(_FIND_TABLE, table_in(schema)):
+            return Location(as_text(found), current and as_text(current))
+        return None
+
+    def is_table_missing(self, error: BaseException) -> bool:
+        return self.session.sql_state(error) in _MISSING
+
+    def is_temporary(self, error: BaseException) -> bool:
+        return self.session.sql_state(error) in _TEMPORARY
+
+    def is_contention(self, error: BaseException) -> bool:
+        return self.session.sql_state(error) in (*_TEMPORARY, _CANCELED, *_CREATED_CONCURRENTLY)
+
+    def is_snapshot_stale(self, error: BaseException) -> bool:
+        return self.session.sql_state(error) == _SERIALIZATION_FAILURE
+
+    def is_connection_unusable(self, error: BaseException) -> bool:
+        return self.session.sql_state(error).startswith(_UNUSABLE)
+
+    async def idle_seconds(self, backend: int) -> float | None:
+        rows = await self.session.query(_IDLE_SECONDS, str(backend))
+        return float(rows[0][0]) if rows else None
+
+    async def _begin(self, deadline: Deadline, *, limits_idle_time: bool) -> None:
+        known = _idle_timeouts.get(self.session.connection, _IdleTimeout())
+        replaced = known.value if limits_idle_time and known.needs_limit else ""
+        (row,) = await self.session.query(_BEGIN, _lock_millis(deadline), replaced, str(_IDLE_MILLIS))
+        self.backend = int(row[0])
+        self._isolation, self._search_path, self._lock_timeout, idle_timeout = map(as_text, row[1:5])
+        if limits_idle_time and idle_timeout != known.value:
+            is_limited = bool(await self.session.query(_LIMIT_DEFAULT_IDLE_TIME))
+            _idle_timeouts[self.session.connection] = _IdleTimeout(idle_timeout, is_limited)
+
+    async def _lock_before_snapshot(self, table: str, deadline: Deadline) -> None:
+        """Any query would take the snapshot, but SHOW, SET and LOCK do not."""
+        ((original,),) = await self.session.query("SHOW lock_timeout")
+        if _idle_timeouts.get(self.session.connection, _IdleTimeout()).needs_limit:
+            await self.session.execute(f"SET LOCAL idle_in_transaction_session_timeout = {_IDLE_MILLIS}")
+        await self.session.execute(
+            f"SET LOCAL lock_timeout = {_lock_millis(deadline)}; LOCK TABLE {table} IN EXCLUSIVE MODE; "
+            f"SET LOCAL lock_timeout = {_literal(as_text(original))}"
+        )
+
+    def _restore_lock_timeout(self) -> str:
+        return f"SET LOCAL lock_timeout = {_literal(self._lock_timeout)}"
+
+
+def _lock_millis(deadline: Deadline) -> str:
+    return str(max(math.ceil(1000 * deadline.remaining()), _MIN_LOCK_MILLIS))
+
+
+def _literal(text: str) -> str:
+    """Several statements can share a round trip only without parameters."""
+    return "E'" + text.replace("\\", "\\\\").replace("'", "''") + "'"

@@ -1,0 +1,57 @@
+"""The read model of the tests, which has one row for each event."""
+
+import sys
+import time
+from contextlib import closing
+
+import psycopg
+import pytest
+from sierradb import NewEvent
+
+BOOKED = NewEvent("Booked")
+CREATE = "CREATE TABLE bookings (version INTEGER)"
+MODES = {
+    "sqlite": {},
+    "sqlite-threads": {"check_same_thread": False, "isolation_level": None},
+    "postgres": {"row_factory": psycopg.rows.dict_row, "cursor_factory": psycopg.RawCursor},
+    "postgres-autocommit": {"autocommit": True},
+}
+if sys.version_info >= (3, 12):
+    MODES |= {"sqlite-autocommit": {"autocommit": True}, "sqlite-manual": {"autocommit": False}}
+
+only_sqlite = pytest.mark.parametrize("open_db", ["sqlite"], indirect=True)
+only_postgres = pytest.mark.parametrize("open_db", ["postgres"], indirect=True)
+both_databases = pytest.mark.parametrize("open_db", ["sqlite", "postgres"], indirect=True)
+
+
+def insert(db, event):
+    return db.execute(f"INSERT INTO bookings VALUES ({event.version})")
+
+
+def bookings(open_db):
+    return run_sql(open_db, "SELECT version FROM bookings ORDER BY version")
+
+
+def clear(db):
+    return db.execute("DELETE FROM bookings")
+
+
+def run_sql(open_db, statement):
+    """Commits the statement, and returns the first column of its rows."""
+    with closing(open_db()) as db:
+        cursor = db.execute(statement)
+        rows = cursor.fetchall() if cursor.description else []
+        db.commit()
+    return [next(iter(row.values())) if isinstance(row, dict) else row[0] for row in rows]
+
+
+def stored_token(open_db):
+    (token,) = run_sql(open_db, "SELECT token FROM sierradb_read_models")
+    return token
+
+
+def until(condition):
+    end = time.monotonic() + 60
+    while not condition():
+        assert time.monotonic() < end
+        time.sleep(0.005)

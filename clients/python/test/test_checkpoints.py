@@ -1,0 +1,270 @@
+"""The checkpoint table, its schema, `reset` and filter versions."""
+
+import logging
+import sqlite3
+import threading
+import time
+from functools import partial
+from uuid import uuid4
+
+import psycopg
+import pytest
+from bookings import (
+    bookings,
+    both_databases,
+    clear,
+    insert,
+    only_postgres,
+    only_sqlite,
+    run_sql,
+    stored_token,
+    until,
+)
+from fake_server import Error
+from psycopg_pool import ConnectionPool
+from sierradb import (
+    DivergedError,
+    Filter,
+    ProjectionError,
+    ReadModelTimeoutError,
+    RetryTimeoutError,
+    SierraError,
+    SupersededError,
+)
+
+CREATE_CHECKPOINTS = "CREATE TABLE sierradb_read_models (name TEXT PRIMARY KEY, token TEXT NOT NULL)"
+
+
+@pytest.fixture
+def tenant(dsn):
+    """A second schema, and its quoted name."""
+    name = f'客户 "%s" $1.{uuid4().hex[:12]}'
+    with psycopg.connect(dsn, autocommit=True) as admin:
+        quoted = psycopg.sql.Identifier(name).as_string(admin)
+        admin.execute(f"CREATE SCHEMA {quoted}")
+        yield name, quoted
+        admin.execute(f"DROP SCHEMA {quoted} CASCADE")
+
+
+@pytest.fixture
+def version(stream):
+    return lambda number: Filter(prefixes=[stream], version=number)
+
+
+@both_databases
+def test_running_instance_never_creates_the_table_again(store, start, outcome, open_db):
+    instance = start()
+    store.wait_for("bookings", open_db, outcome, timeout=60)
+    run_sql(open_db, "DROP TABLE sierradb_read_models")
+    with pytest.raises(ProjectionError, match="migration tool"):
+        instance.result(60)
+    with pytest.raises(ReadModelTimeoutError, match="no read model"):
+        store.wait_for("bookings", open_db, outcome, timeout=0)
+    assert bookings(open_db) == [0, 1]
+
+
+@both_databases
+def test_creating_the_table_can_be_forbidden(catch_up, open_db, db, caplog):
+    caplog.set_level(logging.INFO, "sierradb")
+    with pytest.raises(ProjectionError, match="create_table is False"):
+        catch_up(db, insert, create_table=False)
+    run_sql(open_db, CREATE_CHECKPOINTS)
+    for _ in range(2):
+        catch_up(db, insert, create_table=False)
+    assert bookings(open_db) == [0, 1]
+    assert caplog.messages == ["the read model 'bookings' starts from the first event"]
+
+
+@both_databases
+def test_deleted_row_rebuilds_the_read_model(store, start, outcome, open_db, caplog):
+    start()
+    store.wait_for("bookings", open_db, outcome, timeout=60)
+    run_sql(open_db, "DELETE FROM sierradb_read_models")
+    store.wait_for("bookings", open_db, outcome, timeout=60)
+    assert bookings(open_db) == [0, 0, 1, 1]
+    assert "starts from the first event" in caplog.text
+
+
+@only_postgres
+@pytest.mark.parametrize("scope", ["SESSION", "LOCAL"])
+def test_search_path_of_a_handler_neither_hides_the_table_nor_leaks(store, catch_up, book, tenant, open_db, db, scope):
+    def in_tenant(function, db, *arguments):
+        function(db, *arguments)
+        db.execute(f"SET {scope} search_path TO {tenant[1]}")
+
+    def handle(db, event):
+        db.execute("RESET search_path")
+        in_tenant(insert, db, event)
+
+    for _ in range(2):
+        book()
+        catch_up(db, handle)
+    assert bookings(open_db) == [0, 1, 2, 3]
+    store.reset("bookings", db, partial(in_tenant, clear))
+    assert db.execute("SELECT count(*) FROM bookings").fetchone() == {"count": 0}
+
+
+@only_postgres
+def test_schema_separates_read_models_of_one_name(store, catch_up, outcome, tenant, open_db, db, caplog):
+    name, quoted = tenant
+    catch_up(db, insert)
+    with pytest.raises(ReadModelTimeoutError):
+        store.wait_for("bookings", db, outcome, timeout=0, schema=name)
+    catch_up(db, insert, schema=name)
+    store.wait_for("bookings", db, outcome, timeout=60, schema=name)
+    assert bookings(open_db) == [0, 0, 1, 1]
+    store.reset("bookings", db, clear, schema=name)
+    assert run_sql(open_db, f"SELECT token FROM {quoted}.sierradb_read_models") == [""]
+    assert stored_token(open_db)
+    assert not caplog.messages
+
+
+@only_postgres
+def test_table_outside_the_current_schema_is_used_with_a_warning(catch_up, tenant, open_db, db, caplog):
+    catch_up(db, insert)
+    db.execute("SELECT set_config('search_path', $1 || ',' || current_schema(), false)", [tenant[1]])
+    db.commit()
+    catch_up(db, insert)
+    assert bookings(open_db) == [0, 1]
+    assert "pass schema" in caplog.text
+
+
+@only_sqlite
+def test_schema_is_an_attached_database_of_sqlite(store, catch_up, outcome, db):
+    db.execute("ATTACH ':memory:' AS größe")
+    catch_up(db, insert, schema="größe")
+    store.wait_for("bookings", db, outcome, timeout=0, schema="größe")
+    assert db.execute("SELECT name FROM main.sqlite_master").fetchall() == [("bookings",)]
+    with pytest.raises(sqlite3.OperationalError, match="unknown database"):
+        catch_up(db, insert, schema="missing")
+    for schema in ("", 7):
+        with pytest.raises(ValueError, match="schema must be"):
+            catch_up(db, insert, schema=schema)
+
+
+def test_reset_rebuilds_while_instances_run(store, start, outcome, book, open_db, db):
+    instances = [start(version=2), start(version=2)]
+    store.wait_for("bookings", db, outcome, timeout=60)
+    for count in range(3, 6):
+        latest = book()
+        store.reset("bookings", db, clear)
+        store.wait_for("bookings", db, latest, timeout=60)
+        assert bookings(open_db) == list(range(count))
+    assert not any(instance.done() for instance in instances)
+
+
+@only_postgres
+def test_reset_keeps_the_version_and_allows_another_filter(
+    connect, driver, url, stream, version, catch_up, dsn, open_db
+):
+    catch_up(open_db, insert, filter=version(2))
+    connect(url).reset("bookings", partial(driver.connect, dsn), clear)
+    assert (bookings(open_db), stored_token(open_db)) == ([], ".2")
+    with pytest.raises(SupersededError):
+        catch_up(open_db, insert, filter=version(1))
+    catch_up(open_db, insert, filter=Filter(prefixes=[stream], names=["Booked"], version=2))
+    assert bookings(open_db) == [0, 1]
+
+
+@both_databases
+def test_failed_reset_changes_nothing(store, catch_up, open_db, db):
+    with pytest.raises(ProjectionError, match="does not exist"):
+        store.reset("bookings", db, pytest.fail)
+    catch_up(db, insert)
+    token = stored_token(open_db)
+    with pytest.raises(ProjectionError, match="no checkpoint of that name"):
+        store.reset("misspelled", db, pytest.fail)
+    with pytest.raises(TypeError, match="clear must be a function"):
+        store.reset("bookings", db, "DELETE FROM bookings")
+    for mistake in ("SELECT missing", "COMMIT"):
+        with pytest.raises(ProjectionError, match="cannot be reset"):
+            store.reset("bookings", db, lambda db, mistake=mistake: (clear(db), db.execute(mistake)))
+    assert (bookings(open_db), stored_token(open_db)) == ([0, 1], token)
+
+
+@both_databases
+def test_reset_of_a_locked_checkpoint_times_out(connect, url, catch_up, open_db, db, driver):
+    catch_up(db, insert)
+    db.execute("UPDATE sierradb_read_models SET token = token")
+    other = open_db if isinstance(db, sqlite3.Connection) else partial(driver.connect, *open_db.args)
+    with pytest.raises(RetryTimeoutError) as raised:
+        connect(url, timeout=0.01).reset("bookings", other, pytest.fail)
+    assert not raised.value.outcome_unknown
+
+
+@only_sqlite
+def test_errors_that_need_a_rebuild_name_reset(connect, server, store, stream, catch_up, open_db, db):
+    advice = "Call reset, or rebuild the read model under a new name"
+    catch_up(db, insert)
+    with pytest.raises(SierraError, match=advice):
+        catch_up(db, insert, filter=Filter(prefixes=[stream], names=["Booked"]))
+    server.script("EFEED", Error("DIVERGED the token is ahead"))
+    with pytest.raises(DivergedError, match=advice):
+        connect(server.url).project("bookings", db, insert)
+    run_sql(open_db, "UPDATE sierradb_read_models SET token = 'incomplete.3'")
+    with pytest.raises(ProjectionError, match=advice):
+        catch_up(db, insert, filter=Filter(prefixes=[stream], version=4))
+    store.reset("bookings", db, clear)
+    assert stored_token(open_db) == ".3"
+
+
+@both_databases
+def test_higher_version_is_stored_without_a_new_event(catch_up, version, open_db, db):
+    catch_up(db, insert)
+    catch_up(db, insert, filter=version(10))
+    assert stored_token(open_db).endswith(".10")
+    for older in (0, 9):
+        with pytest.raises(SupersededError, match="version above 10"):
+            catch_up(db, insert, filter=version(older))
+    catch_up(db, insert, filter=version(11))
+    assert bookings(open_db) == [0, 1]
+
+
+@only_postgres
+def test_superseded_instance_waits_logs_and_never_continues(
+    store, start, catch_up, version, outcome, book, dsn, open_db, caplog, monkeypatch
+):
+    monkeypatch.setattr("sierradb._projection._SUPERSEDED_WARNING_SECONDS", 0.02)
+    stop = threading.Event()
+    with ConnectionPool(dsn, min_size=2, open=False) as pool:
+        old = start(pool, stop=stop)
+        store.wait_for("bookings", open_db, outcome, timeout=60)
+        catch_up(open_db, insert, filter=version(1))
+        until(lambda: "supersedes" in caplog.text)
+        until(lambda: pool.get_stats()["pool_available"] == 2)
+        book()
+        run_sql(open_db, "DELETE FROM sierradb_read_models")
+        caplog.clear()
+        until(lambda: caplog.text.count("supersedes") >= 3)
+        assert not old.done()
+        stop.set()
+        assert old.result(60) is None
+    assert bookings(open_db) == [0, 1]
+
+
+@only_postgres
+@pytest.mark.parametrize("isolation", ["READ_COMMITTED", "SERIALIZABLE"])
+def test_busy_old_instance_does_not_delay_a_new_version(start, catch_up, version, book, open_db, isolation):
+    def connect():
+        db = open_db()
+        db.isolation_level = psycopg.IsolationLevel[isolation]
+        return db
+
+    def stay_busy(db, event):
+        insert(db, event)
+        book()
+        time.sleep(0.02)
+
+    start(connect, stay_busy)
+    until(lambda: bookings(open_db))
+    start(connect, version=1, until_caught_up=True).result(60)
+    latest = max(book().versions.values())
+    catch_up(connect, insert, filter=version(1))
+    assert bookings(open_db) == list(range(latest + 1))
+
+
+@both_databases
+def test_stop_rolls_back_before_the_next_event(catch_up, open_db, db):
+    stop, handled = threading.Event(), []
+    catch_up(db, lambda db, event: (insert(db, event), handled.append(event.version), stop.set()), stop=stop)
+    assert (handled, bookings(open_db), stored_token(open_db)) == ([0], [], "")
