@@ -5,169 +5,187 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
-	"time"
+	"strings"
+	"unicode/utf8"
 )
 
 // The clients of all languages share this table. SQLite also accepts numbered parameters, if they appear in order.
 const (
-	createCheckpoints = "CREATE TABLE IF NOT EXISTS sierradb_read_models (name TEXT PRIMARY KEY, token TEXT NOT NULL)"
-	insertCheckpoint  = "INSERT INTO sierradb_read_models (name, token) VALUES ($1, '') ON CONFLICT DO NOTHING"
-	selectCheckpoint  = "SELECT token FROM sierradb_read_models WHERE name = $1"
-	updateCheckpoint  = "UPDATE sierradb_read_models SET token = $1 WHERE name = $2 AND token = $3"
+	checkpointTable = "sierradb_read_models"
 
-	// limitIdleTime makes PostgreSQL unlock the checkpoint of an instance that has frozen or vanished.
-	limitIdleTime = "SELECT set_config('idle_in_transaction_session_timeout', '30s', true) " +
-		"WHERE current_setting('idle_in_transaction_session_timeout') = '0'"
-
-	// PostgreSQL evaluates an open cursor WITH HOLD at the commit, which this cursor's unknown setting then fails.
-	forbidCommit = "DECLARE sierradb_page CURSOR WITH HOLD FOR " +
-		"SELECT current_setting('a handler must not commit the transaction')"
-	allowCommit = "CLOSE sierradb_page"
+	createCheckpoints = "CREATE TABLE IF NOT EXISTS %s (name TEXT PRIMARY KEY, token TEXT NOT NULL)"
+	insertCheckpoint  = "INSERT INTO %s (name, token) VALUES ($1, '') ON CONFLICT DO NOTHING"
+	selectCheckpoint  = "SELECT (SELECT token FROM %s WHERE name = $1), %s"
+	lockCheckpoint    = "UPDATE %s SET token = token WHERE name = $1"
+	updateCheckpoint  = "UPDATE %s SET token = $1 WHERE name = $2 AND token = $3"
 )
 
-const (
-	// incompleteToken is the token while the handlers of a page run. If a handler stores part of a page, the read
-	// model therefore fails from then on, instead of skipping the rest of the page.
-	incompleteToken = "incomplete"
-
-	// statementTimeout detects a silent database. It exceeds the time for which a frozen instance keeps its lock.
-	statementTimeout = 45 * time.Second
-	// rollbackGrace lets a stopping read model end its transaction, before database/sql discards the connection.
-	rollbackGrace = 2 * time.Second
-)
-
-var (
-	errDatabaseSilent   = errors.New("the database has not replied")
-	errCheckpointMoved  = errors.New("another instance has moved the checkpoint")
-	errTransactionEnded = errors.New("a handler must not commit or roll back the transaction")
-	errIncompletePage   = errors.New("a handler has ended its transaction, so only part of a page is stored; " + rebuildAdvice)
-)
-
-// A checkpoint is the row that holds a read model's token. Its methods mark the errors that are transient.
+// A checkpoint is the row that holds a read model's token. It finds its table once, and then names the table's schema
+// in each statement, so that no search path can hide the table. Its methods mark the errors that are transient.
 type checkpoint struct {
-	db       *sql.DB
-	name     string
-	isSQLite bool // known after the first transaction
+	pool   *sqlPool
+	name   string
+	schema string // as the application has passed it
+
+	foundIn       string // the schema of the table, once it is found
+	currentSchema string
+
+	settings     postgresSettings // of the last transaction
+	hasLostARace bool             // whether the last attempt to lock the row has met a serialization failure
 }
 
-// An executor is a database or a transaction.
-type executor interface {
-	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
+// A storedToken is the result of reading a checkpoint.
+type storedToken struct {
+	token      string
+	exists     bool
+	isReadOnly bool // whether the token is from a server that may lag
 }
 
-// read returns the committed token, and whether the table and the row exist.
-func (c *checkpoint) read(ctx context.Context) (token string, exists bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
-	defer cancel()
-	err = c.db.QueryRowContext(ctx, selectCheckpoint, c.name).Scan(&token)
+func checkSchema(schema string) error {
+	if strings.Contains(schema, "\x00") || !utf8.ValidString(schema) {
+		return invalidArgument("Schema must be empty or the name of a schema, got %q", schema)
+	}
+	return nil
+}
+
+func (c *checkpoint) isFound() bool { return c.foundIn != "" }
+
+func (c *checkpoint) table() string {
 	switch {
-	case errors.Is(err, sql.ErrNoRows) || isMissingTable(err):
-		return "", false, nil
-	case token == incompleteToken:
-		return "", true, errIncompletePage
+	case c.isFound():
+		return quoteIdentifier(c.foundIn) + "." + checkpointTable
+	case c.schema != "":
+		return quoteIdentifier(c.schema) + "." + checkpointTable
 	default:
-		return token, err == nil, markTransient(err)
+		return checkpointTable
 	}
 }
 
-// load is like read, but creates what is missing. A user who may not create tables can use an existing table.
-func (c *checkpoint) load(ctx context.Context) (string, error) {
-	if token, exists, err := c.read(ctx); exists || err != nil {
-		return token, err
+// find looks for the table, and thereby learns whether the database is SQLite.
+func (c *checkpoint) find(ctx context.Context, l *lease) (isReadOnly bool, err error) {
+	if !l.isSQLite() {
+		err = l.queryRow(ctx, "SELECT coalesce(current_schema(), ''), "+selectReadOnly, nil, &c.currentSchema, &isReadOnly)
+		if err == nil {
+			return isReadOnly, l.queryRow(ctx, findPostgresTable, []any{c.table()}, &c.foundIn)
+		}
+		if !mentions(err, "no such function") {
+			return false, err
+		}
+		l.pool.isSQLite.Store(true)
 	}
-	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
-	defer cancel()
-	_, err := c.db.ExecContext(ctx, insertCheckpoint, c.name)
-	if isMissingTable(err) {
-		_, err = c.db.ExecContext(ctx, createCheckpoints)
-		if err == nil || slices.Contains(duplicateStates, sqlState(err)) {
-			_, err = c.db.ExecContext(ctx, insertCheckpoint, c.name)
+	c.currentSchema = "main"
+	c.foundIn, err = findSQLiteTable(l, c.schema)
+	return false, markTransient(err)
+}
+
+// read returns the committed token. A table that was never found counts as a missing row.
+func (c *checkpoint) read(ctx context.Context, l *lease) (stored storedToken, err error) {
+	if !c.isFound() {
+		if stored.isReadOnly, err = c.find(ctx, l); err != nil || !c.isFound() {
+			return stored, err
 		}
 	}
-	return "", markTransient(err)
+	var token sql.NullString
+	err = l.queryRow(ctx, c.selectStatement(l), []any{c.name}, &token, &stored.isReadOnly)
+	stored.token, stored.exists = token.String, token.Valid
+	return stored, c.explainMissingTable(l, err)
 }
 
-// move replaces a token, or returns errCheckpointMoved. In a transaction, it also locks out the other instances.
-func (c *checkpoint) move(ctx context.Context, on executor, from, to string) error {
-	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
-	defer cancel()
-	result, err := on.ExecContext(ctx, updateCheckpoint, to, c.name, from)
-	if err != nil {
-		return markTransient(err)
+func (c *checkpoint) selectStatement(l *lease) string {
+	if l.isSQLite() {
+		return fmt.Sprintf(selectCheckpoint, c.table(), "0")
 	}
-	rows, err := result.RowsAffected()
-	if err == nil && rows == 0 {
-		return errCheckpointMoved
-	}
-	return err
+	return fmt.Sprintf(selectCheckpoint, c.table(), selectReadOnly)
 }
 
-// moveWith is like move, in one transaction with the changes of apply.
-func (c *checkpoint) moveWith(ctx context.Context, from, to string, apply func(*sql.Tx) error) error {
-	lifetime, cancel := withGrace(ctx, rollbackGrace)
-	defer cancel()
-	silence := time.AfterFunc(statementTimeout, cancel)
-	defer silence.Stop()
-	err := c.transact(lifetime, from, to, func(tx *sql.Tx) error {
-		silence.Stop() // handlers have no time limit
-		defer silence.Reset(statementTimeout)
-		return apply(tx)
+// readPrimary is like read, but takes a read-only server for a lost connection.
+func (c *checkpoint) readPrimary(ctx context.Context, l *lease) (storedToken, error) {
+	wasFound := c.isFound()
+	stored, err := c.read(ctx, l)
+	if !wasFound && c.isFound() && c.schema == "" && c.foundIn != c.currentSchema {
+		slog.WarnContext(ctx, "sierradb: the checkpoint table is not in the current schema, so read models of this "+
+			"name in other schemas share the checkpoint; set Schema to choose the table",
+			"read_model", c.name, "table_schema", c.foundIn, "current_schema", c.currentSchema)
+	}
+	if err == nil && stored.isReadOnly {
+		return stored, l.classify(errReadOnly)
+	}
+	return stored, err
+}
+
+// load returns the committed token, and inserts a missing row. It never creates a table that has vanished, because all
+// events would then be applied again.
+func (c *checkpoint) load(ctx context.Context, mayCreateTable bool) (token string, err error) {
+	err = c.pool.use(ctx, func(l *lease) error {
+		stored, err := c.readPrimary(ctx, l)
+		if err == nil && !c.isFound() {
+			if err := c.createTable(l, mayCreateTable); err != nil {
+				return err
+			}
+			stored, err = c.readPrimary(ctx, l)
+		}
+		if err != nil || stored.exists {
+			token = stored.token
+			return err
+		}
+		if !c.isFound() {
+			return c.vanished()
+		}
+		return c.transact(l, func(t *checkpointTx) error {
+			inserted, err := t.exec(insertCheckpoint, c.name)
+			if err == nil && inserted == 0 {
+				return errCheckpointMoved
+			}
+			return err
+		})
 	})
-	if err != nil && lifetime.Err() != nil {
-		return transientError{errDatabaseSilent}
-	}
-	return err
+	return token, err
 }
 
-func (c *checkpoint) transact(ctx context.Context, from, to string, apply func(*sql.Tx) error) error {
-	tx, err := c.db.BeginTx(ctx, nil)
-	if err != nil {
-		return markTransient(err)
+func (c *checkpoint) createTable(l *lease, isAllowed bool) error {
+	if !isAllowed {
+		return fmt.Errorf("the table %s does not exist, and RequireTable is set: create the table in a migration; "+
+			"if a migration tool has dropped the table, %s", c.table(), lostTableAdvice)
 	}
-	defer tx.Rollback() // has no effect after the commit
+	err := c.transact(l, func(t *checkpointTx) error {
+		_, err := t.exec(createCheckpoints)
+		return err
+	})
+	switch {
+	case err == nil || slices.Contains(duplicateStates, sqlState(err)):
+		return nil
+	case isTransient(err):
+		return err
+	default:
+		return fmt.Errorf("creating the table %s: %w", c.table(), err)
+	}
+}
 
-	if err := c.lock(ctx, tx, from); err != nil {
+const lostTableAdvice = "restore the checkpoint, or else empty or rebuild the read model's tables, " +
+	"because all events would be applied again"
+
+var errTableVanished = errors.New("has vanished, probably because a migration tool has dropped it")
+
+// explainMissingTable suits only the client's own statements, because a handler may miss any other table.
+func (c *checkpoint) explainMissingTable(l *lease, err error) error {
+	if !c.isFound() || !isMissingTable(err) {
 		return err
 	}
-	if err := apply(tx); err != nil {
-		// Only the rollback shows whether a network error has hit this connection.
-		if isUnavailable(tx.Rollback()) || isContention(err) {
+	if l.isSQLite() { // a connection also misses a new table while a lock keeps it from reloading the schema
+		schema, findErr := findSQLiteTable(l, c.foundIn)
+		if findErr != nil {
+			return markTransient(findErr)
+		}
+		if schema != "" {
 			return transientError{err}
 		}
-		return err
 	}
-	return c.commit(ctx, tx, from, to)
+	return c.vanished()
 }
 
-func (c *checkpoint) lock(ctx context.Context, tx *sql.Tx, token string) error {
-	if !c.isSQLite {
-		_, err := tx.ExecContext(ctx, limitIdleTime+"; "+forbidCommit)
-		c.isSQLite = mentions(err, "no such function")
-		if err != nil && !c.isSQLite {
-			return markTransient(err)
-		}
-	}
-	return c.move(ctx, tx, token, incompleteToken)
-}
-
-// commit stores the new token and commits, unless a handler has ended or aborted the transaction.
-func (c *checkpoint) commit(ctx context.Context, tx *sql.Tx, from, to string) error {
-	err := c.move(ctx, tx, incompleteToken, to)
-	if err == nil && !c.isSQLite {
-		_, err = tx.ExecContext(ctx, allowCommit)
-		err = markTransient(err)
-	}
-	switch {
-	case err == nil:
-		return markTransient(tx.Commit())
-	case errors.Is(err, sql.ErrTxDone):
-		return errTransactionEnded
-	case errors.Is(err, errCheckpointMoved): // after a ROLLBACK in SQL, each later statement has committed itself
-		return errors.Join(errIncompletePage, c.move(ctx, tx, from, incompleteToken))
-	case sqlState(err) == abortedState:
-		return fmt.Errorf("a handler has ignored an error of the database: %w", err)
-	default:
-		return err
-	}
+func (c *checkpoint) vanished() error {
+	return fmt.Errorf("the table %s %w: declare the table in that tool, and before a restart %s",
+		c.table(), errTableVanished, lostTableAdvice)
 }

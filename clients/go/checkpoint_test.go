@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 type silentDatabase struct{ driver.Connector }
@@ -21,12 +22,16 @@ func (silentDatabase) Connect(ctx context.Context) (driver.Conn, error) {
 
 func TestSilentDatabaseIsATransientFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := checkpoint{db: sql.OpenDB(silentDatabase{}), name: "a"}
-		defer c.db.Close()
-		_, err := c.load(t.Context())
+		db := sql.OpenDB(silentDatabase{})
+		defer db.Close()
+		c := checkpoint{pool: openPool(db), name: "a"}
+		defer c.pool.close()
+		_, err := c.load(t.Context(), true)
 		equal(t, isTransient(err), true)
-		equal(t, isTransient(c.moveWith(t.Context(), "", "T", nil)), true)
-		errorIs(t, scriptedStore().WaitFor(t.Context(), c.name, c.db, Position{}), ErrReadModelTimeout)
+		errorIs(t, scriptedStore().WaitFor(t.Context(), c.name, db, Position{}), ErrReadModelTimeout)
+		err = scriptedStore().Reset(within(t, time.Minute), c.name, db, func(context.Context, *sql.Tx) error { return nil })
+		equal(t, errorAs[*RetryTimeoutError](t, err).OutcomeUnknown, false)
+		time.Sleep(time.Minute) // lets the abandoned attempts end
 	})
 }
 

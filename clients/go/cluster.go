@@ -26,8 +26,8 @@ type cluster struct {
 	nodes []*node
 	slots chan struct{} // has an element for each pooled connection in use
 
-	consistentScan, appendMany shortcut
-	turns                      *turnQueues
+	consistentScan, appendMany, divergenceCheck shortcut
+	turns                                       *turnQueues
 
 	mu      sync.Mutex
 	current int // index into nodes

@@ -31,6 +31,10 @@ type Outcome[T any] struct {
 	Versions map[string]int64 // the last version that the decision has appended to each stream
 	Repeated bool             // whether the outcome is that of an earlier request with the same key
 	Position
+
+	// ReadPositions locates the newest event that the decision has read in each partition, for [Store.WaitForWith]. It
+	// is set only if the decision has appended nothing.
+	ReadPositions []Position
 }
 
 // Position locates the last event of a decision, for [Store.WaitFor]. With a key, that event is the receipt. Both fields
@@ -117,5 +121,9 @@ func runAttempt[T any](tx *Tx, options ExecuteOptions, decision func(*Tx) (T, er
 	if err != nil {
 		return Outcome[T]{}, err
 	}
-	return Outcome[T]{Result: result, Versions: stored.versions, Position: stored.last}, nil
+	outcome := Outcome[T]{Result: result, Versions: stored.versions, Position: stored.last}
+	if outcome.Sequence == Empty {
+		outcome.ReadPositions = tx.readPositions()
+	}
+	return outcome, nil
 }

@@ -31,6 +31,9 @@ var (
 	// ErrReceiptErased means that a request with the same key has completed, but that its result has been erased.
 	ErrReceiptErased = errors.New("the request has already completed, but its result has been erased")
 
+	// ErrSuperseded means that the checkpoint of a read model has a higher filter version than this instance.
+	ErrSuperseded = errors.New("a higher filter version has superseded this instance")
+
 	// ErrTrimmed means that a decision has read a stream that lacks some of the requested events.
 	ErrTrimmed = errors.New("the stream lacks events: use ReadRemaining to decide without them")
 

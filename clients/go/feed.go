@@ -36,6 +36,10 @@ func (f Filter) selectsName(name string) bool {
 
 // pollArguments returns the arguments that every poll with this filter has.
 func (f Filter) pollArguments(block time.Duration) command {
+	return slices.Concat(f.arguments(), command{"BLOCK", block.Milliseconds()}, recordFields)
+}
+
+func (f Filter) arguments() command {
 	var words command
 	for _, prefix := range f.Prefixes {
 		words = append(words, "STREAMPREFIX", prefix)
@@ -52,8 +56,7 @@ func (f Filter) pollArguments(block time.Duration) command {
 	if f.Version != 0 {
 		words = append(words, "FILTERVERSION", f.Version)
 	}
-	words = append(words, "BLOCK", block.Milliseconds())
-	return append(words, recordFields...)
+	return words
 }
 
 // Page holds events of the feed.
@@ -106,19 +109,30 @@ func (s *Store) FollowWith(ctx context.Context, token string, options FollowOpti
 // A feed polls for pages without a group.
 type feed struct {
 	session
-	arguments command
+	options FollowOptions
 }
 
 func newFeed(store *Store, options FollowOptions) *feed {
-	arguments := slices.Concat(options.Start.arguments, options.Filter.pollArguments(pollBlock))
-	if options.Name != "" {
-		arguments = append(arguments, "NAME", options.Name)
-	}
-	return &feed{session: session{store: store}, arguments: arguments}
+	options.Filter.Prefixes = slices.Clone(options.Filter.Prefixes)
+	options.Filter.Names = slices.Clone(options.Filter.Names)
+	return &feed{session: session{store: store}, options: options}
 }
 
+// pageAfter waits briefly for events.
 func (f *feed) pageAfter(ctx context.Context, token string) (*Page, error) {
-	words := slices.Concat(command{"EFEED", "AFTER", token}, f.arguments)
+	return f.poll(ctx, token, f.options.Filter.pollArguments(pollBlock))
+}
+
+// availablePageAfter does not wait for events.
+func (f *feed) availablePageAfter(ctx context.Context, token string) (*Page, error) {
+	return f.poll(ctx, token, slices.Concat(f.options.Filter.arguments(), recordFields))
+}
+
+func (f *feed) poll(ctx context.Context, token string, arguments command) (*Page, error) {
+	words := slices.Concat(command{"EFEED", "AFTER", token}, f.options.Start.arguments, arguments)
+	if f.options.Name != "" {
+		words = append(words, "NAME", f.options.Name)
+	}
 	return pollPage(ctx, func() ([]any, error) { return f.send(ctx, words) })
 }
 

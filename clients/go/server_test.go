@@ -193,7 +193,7 @@ func TestServerRepeatsAResultWithoutEvents(t *testing.T) {
 	}
 	first, second := execute(int64(1<<53+1)), execute("other")
 	equal(t, fmt.Sprint(first.Result), "9007199254740993")
-	equal(t, second, Outcome[any]{first.Result, first.Versions, true, first.Position})
+	equal(t, second, Outcome[any]{first.Result, first.Versions, true, first.Position, nil})
 }
 
 func TestServerDefaultMetadata(t *testing.T) {

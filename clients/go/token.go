@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
+	"strconv"
 	"strings"
 )
 
@@ -14,6 +15,26 @@ const (
 )
 
 var errMalformedToken = errors.New("the token is malformed, or from a newer release")
+
+// positionOf returns a stored token without its filter version. The position is empty before the first event.
+func positionOf(token string) string {
+	position, _, _ := strings.Cut(token, ".")
+	return position
+}
+
+// filterVersionOf returns 0 for a token without a valid version. The server rejects an invalid version.
+func filterVersionOf(token string) int {
+	_, suffix, _ := strings.Cut(token, ".")
+	version, _ := strconv.Atoi(suffix)
+	return max(version, 0)
+}
+
+func withVersion(position string, filterVersion int) string {
+	if filterVersion == 0 {
+		return position
+	}
+	return position + "." + strconv.Itoa(filterVersion)
+}
 
 // feedPositions holds, for each partition, the first sequence that a token has not passed. It is nil for the empty token.
 type feedPositions []int64
@@ -27,7 +48,7 @@ func (p feedPositions) next(partition int64) int64 {
 
 // parseToken decodes a token of the feed, whose format docs/reference/feed.md describes.
 func parseToken(token string) (feedPositions, error) {
-	if token == "" {
+	if positionOf(token) == "" {
 		return nil, nil
 	}
 	rest, ok := tokenBody(token)
@@ -53,8 +74,7 @@ func parseToken(token string) (feedPositions, error) {
 
 // tokenBody verifies a token, and returns the bytes between the filter's hash and the checksum.
 func tokenBody(token string) ([]byte, bool) {
-	withoutFilterVersion, _, _ := strings.Cut(token, ".")
-	data, err := base64.RawURLEncoding.DecodeString(withoutFilterVersion)
+	data, err := base64.RawURLEncoding.DecodeString(positionOf(token))
 	start, end := 1+tokenHashBytes, len(data)-crc32.Size
 	if err != nil || end < start || data[0] != tokenFormat {
 		return nil, false

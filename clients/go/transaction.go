@@ -230,6 +230,22 @@ func (tx *Tx) appendsTo(stream string) bool {
 	return slices.ContainsFunc(tx.writes, func(w write) bool { return w.stream == stream && w.isAppend() })
 }
 
+// readPositions returns the newest event that the attempt has read in each partition.
+func (tx *Tx) readPositions() []Position {
+	newest := map[int64]int64{}
+	for _, h := range tx.histories {
+		if len(h.records) > 0 {
+			last := h.records[len(h.records)-1]
+			newest[last.partition] = max(newest[last.partition], last.sequence)
+		}
+	}
+	var positions []Position
+	for _, partition := range slices.Sorted(maps.Keys(newest)) {
+		positions = append(positions, Position{Partition: partition, Sequence: newest[partition]})
+	}
+	return positions
+}
+
 // checks returns the conditions that the appends do not carry. For the multiGuard, each read has at least one check.
 func (tx *Tx) checks() []command {
 	var checks []command

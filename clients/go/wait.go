@@ -10,71 +10,122 @@ import (
 
 const (
 	defaultWaitTimeout = 5 * time.Second
-	firstWaitPause     = 2 * time.Millisecond
-	maxWaitPause       = 50 * time.Millisecond
+	// lastCheckGrace is how long the check for divergence can outlast the deadline of a wait.
+	lastCheckGrace = 250 * time.Millisecond
 )
 
-// WaitFor waits until a read model of [Store.Project] has passed the position of an [Outcome], even if the filter
-// excludes the decision's events. The read model may run in another process.
-//
-// WaitFor returns [ErrReadModelTimeout] at the context's deadline, or after five seconds if the context has none.
-func (s *Store) WaitFor(ctx context.Context, name string, db *sql.DB, position Position) error {
-	if name == "" || db == nil {
-		return invalidArgument("WaitFor needs a name and a database")
-	}
-	if position.Sequence == Empty {
+// A WaitTarget is an [Outcome] or a [Position].
+type WaitTarget interface{ awaitedPositions() []Position }
+
+func (p Position) awaitedPositions() []Position {
+	if p.Sequence == Empty {
 		return nil
 	}
-	if position.Partition < 0 || position.Sequence < 0 {
-		return invalidArgument("WaitFor needs the position of an outcome, got %+v", position)
+	return []Position{p}
+}
+
+func (o Outcome[T]) awaitedPositions() []Position {
+	if o.Sequence == Empty {
+		return o.ReadPositions
+	}
+	return []Position{o.Position}
+}
+
+// WaitOptions holds the optional settings of [Store.WaitForWith].
+type WaitOptions struct {
+	// Schema is the schema of the checkpoint table, as in [ProjectOptions].
+	Schema string
+}
+
+// WaitFor is like [Store.WaitForWith] for a position. A decision that has appended nothing has no position, so WaitFor
+// then returns immediately: pass the whole outcome to WaitForWith to wait for the events that the decision has read.
+func (s *Store) WaitFor(ctx context.Context, name string, db *sql.DB, position Position) error {
+	return s.WaitForWith(ctx, name, db, position, WaitOptions{})
+}
+
+// WaitForWith waits until a read model of [Store.Project] has passed the events of an [Outcome], even if the filter
+// excludes them. If the decision has appended nothing, it waits for the newest events that the decision has read. The
+// read model may run in another process.
+//
+// WaitForWith returns [ErrReadModelTimeout] at the context's deadline, or after five seconds if the context has none.
+// It returns [ErrDiverged] if the store no longer has the events that the read model has passed.
+func (s *Store) WaitForWith(ctx context.Context, name string, db *sql.DB, target WaitTarget, options WaitOptions) error {
+	if name == "" || db == nil || target == nil {
+		return invalidArgument("WaitFor needs a name, a database, and an outcome or its position")
+	}
+	if err := checkSchema(options.Schema); err != nil {
+		return err
+	}
+	positions := target.awaitedPositions()
+	if len(positions) == 0 {
+		return nil
+	}
+	for _, position := range positions {
+		if position.Partition < 0 || position.Sequence < 0 {
+			return invalidArgument("WaitFor needs the position of an outcome, got %+v", position)
+		}
 	}
 	if _, hasDeadline := ctx.Deadline(); !hasDeadline {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, defaultWaitTimeout)
 		defer cancel()
 	}
-	if err := awaitPosition(ctx, &checkpoint{db: db, name: name}, position); err != nil {
+	polls := joinPoller(ctx, pollerKey{db: db, name: name, schema: options.Schema})
+	defer polls.leave()
+	if err := s.awaitPositions(ctx, polls, positions); err != nil {
 		return fmt.Errorf("read model %s: %w", name, err)
 	}
 	return nil
 }
 
-func awaitPosition(ctx context.Context, c *checkpoint, position Position) error {
-	obstacle := errDatabaseSilent
-	for pause := firstWaitPause; ctx.Err() == nil; pause = min(2*pause, maxWaitPause) {
-		checked := make(chan error, 1)
-		go func() { checked <- checkPassed(ctx, c, position) }() // SQLite ignores the context while it waits for a lock
+func (s *Store) awaitPositions(ctx context.Context, polls *poller, positions []Position) error {
+	checking, cancel := withGrace(ctx, lastCheckGrace)
+	defer cancel()
+	obstacle, last := errNoConnection, &reading{}
+	for ctx.Err() == nil {
+		r := polls.next()
 		select {
 		case <-ctx.Done():
-		case err := <-checked:
-			if err == nil || (!isTransient(err) && ctx.Err() == nil) {
-				return err
+		case <-r.done:
+			obstacle = checkPassed(r, positions)
+			if obstacle == nil {
+				return s.checkDivergence(checking, r)
 			}
-			obstacle = err
-			sleep(ctx, pause)
+			if !isTransient(obstacle) {
+				return obstacle
+			}
+			if r.err == nil {
+				last = r
+			}
 		}
 	}
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
+	if err := s.checkDivergence(checking, last); err != nil {
+		return err
+	}
 	return fmt.Errorf("%w: %w: %v", ErrReadModelTimeout, ctx.Err(), obstacle)
 }
 
-// checkPassed returns a transient error until the checkpoint has passed a position.
-func checkPassed(ctx context.Context, c *checkpoint, position Position) error {
-	token, exists, err := c.read(ctx)
-	if err != nil {
-		return err
-	}
-	if !exists {
+// checkPassed returns a transient error until the checkpoint has passed the positions.
+func checkPassed(r *reading, positions []Position) error {
+	switch {
+	case r.err != nil:
+		return r.err
+	case !r.stored.exists:
 		return transientError{errors.New("the database has no checkpoint with this name")}
+	case positionOf(r.stored.token) == incompletePosition:
+		return errIncompletePage
 	}
-	positions, err := parseToken(token)
+	passed, err := parseToken(r.stored.token)
 	if err != nil {
 		return err
 	}
-	if next := positions.next(position.Partition); next <= position.Sequence {
-		return transientError{fmt.Errorf("partition %d lags by %d events", position.Partition, position.Sequence+1-next)}
+	for _, position := range positions {
+		if next := passed.next(position.Partition); next <= position.Sequence {
+			return transientError{fmt.Errorf("partition %d lags by %d events", position.Partition, position.Sequence+1-next)}
+		}
 	}
 	return nil
 }

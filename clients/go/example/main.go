@@ -2,6 +2,8 @@
 //
 // STORE_URL lists the nodes, separated by commas, and PORT is the port to listen on. DATABASE_URL is a
 // postgres:// URL or the path of a SQLite file. The default is a temporary file.
+//
+// With the argument reset, the program empties the read model, which the running instances then rebuild.
 package main
 
 import (
@@ -16,11 +18,14 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
-	_ "github.com/jackc/pgx/v5/stdlib"
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/stdlib"
 	_ "github.com/mattn/go-sqlite3"
 	"golang.org/x/sync/errgroup"
 
@@ -30,13 +35,18 @@ import (
 const (
 	requestTimeout      = 30 * time.Second
 	startTimeout        = time.Minute
+	databaseTimeout     = 5 * time.Second
 	databaseConnections = 10
+
+	// Raise the version with each change of the read model's handler, so that older instances stop applying events.
+	balancesVersion = 1
 )
 
 var (
 	errInsufficientFunds = errors.New("insufficient funds")
 	errAccountChanged    = errors.New("the account has changed")
 	errDatabase          = errors.New("the database is unavailable")
+	errNotShown          = errors.New("the movement is stored, but the balances do not show it yet: repeat the request")
 
 	accounts = sierradb.Filter{Prefixes: []string{"account:"}}
 )
@@ -133,7 +143,7 @@ func (s *service) postMovement(eventName string) http.HandlerFunc {
 			return move(tx, streamOf(id), eventName, m, r.Header.Get("If-Match"))
 		})
 		if err == nil {
-			err = s.store.WaitFor(r.Context(), "balances", s.db, outcome.Position)
+			err = s.awaitBalances(r.Context(), outcome)
 		}
 		if err != nil {
 			fail(w, err)
@@ -142,6 +152,14 @@ func (s *service) postMovement(eventName string) http.HandlerFunc {
 		w.Header().Set("ETag", etag(outcome.Versions[streamOf(id)]))
 		respond(w, outcome.Result)
 	}
+}
+
+func (s *service) awaitBalances(ctx context.Context, outcome sierradb.Outcome[account]) error {
+	err := s.store.WaitForWith(ctx, "balances", s.db, outcome, sierradb.WaitOptions{})
+	if err != nil {
+		return errors.Join(errNotShown, err)
+	}
+	return nil
 }
 
 func (s *service) getAccount(w http.ResponseWriter, r *http.Request) {
@@ -169,6 +187,8 @@ func (s *service) getBalances(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *service) queryBalances(ctx context.Context) (map[string]int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, databaseTimeout)
+	defer cancel()
 	rows, err := s.db.QueryContext(ctx, "SELECT account, balance FROM balances")
 	if err != nil {
 		return nil, err
@@ -197,9 +217,19 @@ func fail(w http.ResponseWriter, err error) {
 	status, message := statusOf(err), err.Error()
 	if status >= http.StatusInternalServerError {
 		log.Print(err)
-		message = http.StatusText(status)
+		message = publicMessage(err, status)
 	}
 	http.Error(w, message, status)
+}
+
+// publicMessage omits the details of a failure, such as addresses.
+func publicMessage(err error, status int) string {
+	for _, known := range []error{errDatabase, errNotShown} {
+		if errors.Is(err, known) {
+			return known.Error()
+		}
+	}
+	return http.StatusText(status)
 }
 
 func statusOf(err error) int {
@@ -213,7 +243,7 @@ func statusOf(err error) int {
 	case errors.Is(err, sierradb.ErrKeyReused):
 		return http.StatusUnprocessableEntity
 	case errors.As(err, &timeout), errors.Is(err, sierradb.ErrDiskFull),
-		errors.Is(err, sierradb.ErrReadModelTimeout), errors.Is(err, errDatabase):
+		errors.Is(err, errNotShown), errors.Is(err, errDatabase):
 		return http.StatusServiceUnavailable
 	case errors.As(err, &reply) && reply.Code == "INVALIDARG": // such as an overlong id
 		return http.StatusBadRequest
@@ -223,7 +253,9 @@ func statusOf(err error) int {
 }
 
 func (s *service) project(ctx context.Context) error {
-	return s.store.Project(ctx, "balances", s.db, sierradb.ProjectOptions{Filter: accounts}, addMovement)
+	options := sierradb.ProjectOptions{Filter: accounts, RequireTable: true}
+	options.Filter.Version = balancesVersion
+	return s.store.Project(ctx, "balances", s.db, options, addMovement)
 }
 
 func addMovement(ctx context.Context, tx *sql.Tx, event sierradb.Event) error {
@@ -234,6 +266,13 @@ func addMovement(ctx context.Context, tx *sql.Tx, event sierradb.Event) error {
 	_, err = tx.ExecContext(ctx, `INSERT INTO balances VALUES ($1, $2) ON CONFLICT (account)
 		DO UPDATE SET balance = balances.balance + excluded.balance`, idOf(event.Stream), change)
 	return err
+}
+
+func (s *service) reset(ctx context.Context) error {
+	return s.store.Reset(ctx, "balances", s.db, func(ctx context.Context, tx *sql.Tx) error {
+		_, err := tx.ExecContext(ctx, "DELETE FROM balances")
+		return err
+	})
 }
 
 func (s *service) notify(ctx context.Context) error {
@@ -279,16 +318,42 @@ func (s *service) run(ctx context.Context) error {
 }
 
 func openDatabase(url string) (*sql.DB, error) {
-	if strings.HasPrefix(url, "postgres://") || strings.HasPrefix(url, "postgresql://") {
-		return sql.Open("pgx", url)
+	if !strings.HasPrefix(url, "postgres://") && !strings.HasPrefix(url, "postgresql://") {
+		return sql.Open("sqlite3", url+"?_journal_mode=WAL")
 	}
-	return sql.Open("sqlite3", url+"?_journal_mode=WAL")
+	config, err := pgx.ParseConfig(url)
+	if err != nil {
+		return nil, err
+	}
+	// After a failover, the old primary may accept connections, and show old balances.
+	config.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
+	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, databaseTimeout)
+	return stdlib.OpenDB(*config), nil
 }
 
-// createTable tries repeatedly, because the database may be starting, or another instance may be creating the table.
-func createTable(db *sql.DB) error {
+// migrate stands in for a migration tool. It creates the checkpoint table only together with the read model's table,
+// because a new checkpoint would apply all events to the old balances again.
+func migrate(db *sql.DB) error {
+	if _, err := db.Exec("SELECT 1 FROM balances LIMIT 1"); err == nil {
+		return nil
+	}
+	tx, err := db.Begin()
+	if err != nil {
+		return err
+	}
+	defer tx.Rollback()
+	_, err = tx.Exec(`CREATE TABLE balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL);
+		CREATE TABLE IF NOT EXISTS sierradb_read_models (name TEXT PRIMARY KEY, token TEXT NOT NULL)`)
+	if err != nil {
+		return err
+	}
+	return tx.Commit()
+}
+
+// createTables tries repeatedly, because the database may be starting, or another instance may be creating the tables.
+func createTables(db *sql.DB) error {
 	for start := time.Now(); ; time.Sleep(time.Second) {
-		_, err := db.Exec("CREATE TABLE IF NOT EXISTS balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL)")
+		err := migrate(db)
 		if err == nil || time.Since(start) > startTimeout {
 			return err
 		}
@@ -297,6 +362,10 @@ func createTable(db *sql.DB) error {
 }
 
 func start() error {
+	isReset := slices.Equal(os.Args[1:], []string{"reset"})
+	if len(os.Args) > 1 && !isReset {
+		return fmt.Errorf("expected no argument or reset, got %q", os.Args[1:])
+	}
 	urls := strings.Split(cmp.Or(os.Getenv("STORE_URL"), "redis://127.0.0.1:9090"), ",")
 	store, err := sierradb.Connect(urls...)
 	if err != nil {
@@ -320,13 +389,16 @@ func start() error {
 	defer db.Close()
 	db.SetMaxOpenConns(databaseConnections)
 	db.SetMaxIdleConns(databaseConnections)
-	if err := createTable(db); err != nil {
+	if err := createTables(db); err != nil {
 		return err
 	}
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	s := &service{store: store, db: db}
+	if isReset {
+		return s.reset(ctx)
+	}
 	return s.run(ctx)
 }
 

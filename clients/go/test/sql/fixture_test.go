@@ -21,6 +21,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	sierradb "example.invalid/owner/sierradb.git/clients/go"
+	"example.invalid/owner/sierradb.git/clients/go/internal/limits"
 )
 
 const model = "bookings"
@@ -32,7 +33,9 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	slog.SetDefault(slog.New(slog.DiscardHandler))
+	slog.SetDefault(slog.New(slog.NewTextHandler(&logs, nil)))
+	limits.Lock, limits.Reply, limits.Commit = 300*time.Millisecond, time.Second, 2*time.Second
+	limits.Grace, limits.Handlers, limits.Probe = 200*time.Millisecond, 200*time.Millisecond, 100*time.Millisecond
 	os.Exit(m.Run())
 }
 
@@ -51,6 +54,8 @@ type fixture struct {
 	client  *redis.Client
 	db      *sql.DB
 	url     string
+	driver  string
+	source  string // of db
 	stream  string
 	options sierradb.ProjectOptions
 }
@@ -64,7 +69,9 @@ func with(t *testing.T, drivers []string, test func(*fixture)) {
 		t.Run(driver, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 			defer cancel()
-			f := &fixture{T: t, ctx: ctx, url: address, db: openDatabase(t, driver), stream: "account-{" + rand.Text() + "}"}
+			f := &fixture{T: t, ctx: ctx, url: address, driver: driver, stream: "account-{" + rand.Text() + "}"}
+			f.db, f.source = openDatabase(t, driver)
+			logs.clear()
 			f.store, f.client = must(sierradb.Connect(address)), redis.NewClient(must(redis.ParseURL(address)))
 			t.Cleanup(func() { f.succeeds(errors.Join(f.store.Close(), f.client.Close())) })
 			f.options.Filter.Prefixes = []string{f.stream}
@@ -74,11 +81,12 @@ func with(t *testing.T, drivers []string, test func(*fixture)) {
 	}
 }
 
-func openDatabase(t *testing.T, driver string) *sql.DB {
+func openDatabase(t *testing.T, driver string) (*sql.DB, string) {
 	if driver == "sqlite3" {
-		db := must(sql.Open(driver, filepath.Join(t.TempDir(), "model.db")+"?_busy_timeout=1"))
+		source := filepath.Join(t.TempDir(), "model.db") + "?_busy_timeout=1"
+		db := must(sql.Open(driver, source))
 		t.Cleanup(func() { db.Close() })
-		return db
+		return db, source
 	}
 	if os.Getenv("POSTGRES_URL") == "" {
 		t.Skip("needs a database in POSTGRES_URL")
@@ -97,7 +105,7 @@ func openDatabase(t *testing.T, driver string) *sql.DB {
 		must(db.Exec("DROP SCHEMA " + schema + " CASCADE"))
 		db.Close()
 	})
-	return db
+	return db, address.String()
 }
 
 func record(ctx context.Context, tx *sql.Tx, event sierradb.Event) error {

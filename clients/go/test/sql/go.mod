@@ -1,4 +1,4 @@
-module sqltest
+module example.invalid/owner/sierradb.git/clients/go/test/sql
 
 go 1.26.0
 

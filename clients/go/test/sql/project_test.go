@@ -125,7 +125,7 @@ func TestPartlyStoredPageStopsTheReadModel(t *testing.T) {
 		return func(f *fixture) {
 			f.decide(f.stream, "A", "B", "C")
 			f.errorSays(f.project(recordThen(step)), "transaction")
-			f.errorSays(f.project(record), "new name")
+			f.errorSays(f.project(record), "Reset, or rebuild the read model under a new name")
 		}
 	}
 	with(t, sqliteDrivers, stopsAfter((*sql.Tx).Commit))
@@ -172,23 +172,11 @@ func TestTemporaryFailuresAreRetried(t *testing.T) {
 	})
 }
 
-func TestResetDatabaseIsRebuilt(t *testing.T) {
-	with(t, []string{"pgx"}, func(f *fixture) {
-		f.projectUntil(func() sierradb.Position {
-			position := f.decide(f.stream, "A")
-			f.succeeds(f.store.WaitFor(f.ctx, model, f.db, position))
-			must(f.db.Exec("DROP TABLE sierradb_read_models; DELETE FROM applied"))
-			return position
-		}, record)
-		f.hasApplied("A")
-	})
-}
-
 func TestChangedFilterNeedsANewNameOrVersion(t *testing.T) {
 	with(t, sqliteDrivers, func(f *fixture) {
 		f.projectUntil(at(f.decide(f.stream, "A")), record)
 		f.options.Filter.Names = []string{"B"}
-		f.errorSays(f.project(record), "new name")
+		f.errorSays(f.project(record), "Reset, or rebuild the read model under a new name")
 		f.options.Filter.Version = 1
 		f.projectUntil(at(f.decide(f.stream, "A", "B")), record)
 		f.hasApplied("A B")
