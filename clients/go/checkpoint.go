@@ -15,7 +15,7 @@ import (
 const (
 	checkpointTable = "sierradb_read_models"
 
-	createCheckpoints = "CREATE TABLE IF NOT EXISTS %s (name TEXT PRIMARY KEY, token TEXT NOT NULL)"
+	createCheckpoints = "CREATE TABLE IF NOT EXISTS %s (name TEXT NOT NULL PRIMARY KEY, token TEXT NOT NULL)"
 	insertCheckpoint  = "INSERT INTO %s (name, token) VALUES ($1, '') ON CONFLICT DO NOTHING"
 	selectCheckpoint  = "SELECT (SELECT token FROM %s WHERE name = $1), %s"
 	lockCheckpoint    = "UPDATE %s SET token = token WHERE name = $1"

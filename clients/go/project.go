@@ -128,7 +128,8 @@ type projection struct {
 	expiry     expiryDetector
 	retries    databaseRetries
 
-	isAtStart bool // whether the last poll has started from the first event
+	hasLoggedStart bool // since the last page
+	hasAdvanced    bool // whether this instance has seen the checkpoint after the first event
 }
 
 // run returns the error that ends the projection.
@@ -258,12 +259,11 @@ func (p *projection) poll(
 	case incompletePosition:
 		return nil, errIncompletePage
 	case "":
-		if !p.isAtStart {
-			slog.InfoContext(ctx, "sierradb: the read model starts from the first event", "read_model", p.checkpoint.name)
-		}
+		p.logStart(ctx)
 		token = ""
+	default:
+		p.noteProgress()
 	}
-	p.isAtStart = token == ""
 
 	page, err := pageAfter(ctx, token)
 	switch {
@@ -277,6 +277,21 @@ func (p *projection) poll(
 	default:
 		return page, err
 	}
+}
+
+func (p *projection) noteProgress() { p.hasAdvanced, p.hasLoggedStart = true, false }
+
+// logStart warns if the checkpoint of a running instance has been rewound.
+func (p *projection) logStart(ctx context.Context) {
+	if p.hasLoggedStart {
+		return
+	}
+	p.hasLoggedStart = true
+	level := slog.LevelInfo
+	if p.hasAdvanced {
+		level = slog.LevelWarn
+	}
+	slog.Log(ctx, level, "sierradb: the read model starts from the first event", "read_model", p.checkpoint.name)
 }
 
 // unlessOutdated returns the failure of a poll only if the poll's token is still stored. Another instance may have
@@ -317,7 +332,7 @@ func (p *projection) commit(ctx context.Context, choose func(*checkpointTx) (str
 	}
 	err := p.checkpoint.pool.use(ctx, func(l *lease) error { return p.checkpoint.transact(l, apply) })
 	if err == nil {
-		p.isAtStart = false
+		p.noteProgress()
 	}
 	if err == nil || current == nil {
 		return err

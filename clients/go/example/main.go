@@ -343,7 +343,7 @@ func migrate(db *sql.DB) error {
 	}
 	defer tx.Rollback()
 	_, err = tx.Exec(`CREATE TABLE balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL);
-		CREATE TABLE IF NOT EXISTS sierradb_read_models (name TEXT PRIMARY KEY, token TEXT NOT NULL)`)
+		CREATE TABLE IF NOT EXISTS sierradb_read_models (name TEXT NOT NULL PRIMARY KEY, token TEXT NOT NULL)`)
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 	sierradb "example.invalid/owner/sierradb.git/clients/go"
 )
 
-const createCheckpoints = "CREATE TABLE sierradb_read_models (name TEXT PRIMARY KEY, token TEXT NOT NULL)"
+const createCheckpoints = "CREATE TABLE sierradb_read_models (name TEXT NOT NULL PRIMARY KEY, token TEXT NOT NULL)"
 
 // addSchema returns the name of a new schema, and that name in quotes.
 func (f *fixture) addSchema() (name, quoted string) {
