@@ -193,11 +193,22 @@ final class YearScenario implements AutoCloseable {
         Figures restore = meter.costOf(backup::restore);
         try (RealServer restored = backup.startRestored()) {
             assertThat(eventsAt(restored.address())).isEqualTo(expected);
+            awaitCompaction(restored);
         }
         Figures startup =
                 meter.costOf(() -> Meter.onOtherThread(() -> backup.startRestored().close()));
         backup.deleteRestored();
         return Map.of(Subject.RESTORE, restore, Subject.RESTORED_STARTUP, startup);
+    }
+
+    /** A restored store records its progress once it has checked the old tombstones. */
+    private static void awaitCompaction(RealServer restored) throws Exception {
+        try (Connection store = new Connection(restored.address())) {
+            RealCluster.awaitValue(
+                    "the first compaction of the restored store",
+                    () -> store.call("EERASED").elements().getFirst().get("waiting").number(),
+                    /* expected= */ 0L);
+        }
     }
 
     private Map<String, List<StoredEvent>> verifyCluster() throws IOException {
