@@ -112,6 +112,7 @@ nav:
       - Follow:
           - develop/feed.md
           - develop/read-models.md
+          - develop/deploying-read-models.md
           - operate/kafka.md
       - Work:
           - develop/consumer-groups.md
@@ -176,6 +177,7 @@ nav:
           - reference/commands/index.md # hooks.py adds the other command pages
       - reference/protocol.md
       - reference/feed.md
+      - reference/checkpoints.md
       - reference/consumer-groups.md
       - reference/kafka.md
       - reference/clients.md
