@@ -47,16 +47,16 @@ def require(actual: object, expected: object, subject: str) -> None:
 class Service:
     """A running example, and the deposits of 1 that it has accepted for its own account."""
 
-    def __init__(self, directory: Path, port: int, urls: str, cleanup: ExitStack) -> None:
+    def __init__(self, directory: Path, program: str, port: int, settings: dict[str, str], cleanup: ExitStack) -> None:
         self.name = directory.name
         self.port = port
         self.account = f"a{port}"
-        self.output = directory / "service.log"
+        self.output = directory / f"service-{port}.log"
         self.deposits = 0
         self.slowest_seconds = 0.0
-        environment = os.environ | {"STORE_URL": urls, "PORT": str(port)}
+        environment = os.environ | settings | {"PORT": str(port)}
         with self.output.open("w") as output:
-            self.process = subprocess.Popen(["./serve"], cwd=directory, env=environment, stdout=output)
+            self.process = subprocess.Popen([f"./{program}"], cwd=directory, env=environment, stdout=output)
         cleanup.callback(self.process.kill)
 
     def request(self, path: str, body: str | None = None, headers: dict[str, str] | None = None) -> Response:
@@ -170,7 +170,10 @@ def main() -> None:
         cluster = LocalCluster(launcher, port, partition_count=8, java_opts="-XX:TieredStopAtLevel=1")
         cleanup.enter_context(cluster).start(range(NODES), NODES)
         cluster.settle()
-        services = [Service(each, port + FIRST_SERVICE + i, urls, cleanup) for i, each in enumerate(directories)]
+        services = [
+            Service(each, "serve", port + FIRST_SERVICE + i, {"STORE_URL": urls}, cleanup)
+            for i, each in enumerate(directories)
+        ]
         wait_until("the services listen", lambda: all(service.request("/balances") for service in services))
         for service in services:
             service.check_rejections()
