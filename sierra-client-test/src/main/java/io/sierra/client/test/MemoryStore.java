@@ -1,5 +1,7 @@
 package io.sierra.client.test;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.OwnStreams;
@@ -526,11 +528,22 @@ class MemoryStore {
     /** Returns true if a stream with this id has a snapshot that is not erased. */
     boolean hasReadableSnapshots(String stream) throws CommandException {
         PartitionKey defaultKey = keyOf(stream, /* named= */ null);
-        return IntStream.range(0, partitions.size())
-                .mapToObj(id -> keys.getOrDefault(new PartitionScoped<>(id, stream), defaultKey))
-                .distinct()
-                .flatMap(key -> stream(SnapshotStreams.of(stream), key).stream())
-                .anyMatch(snapshot -> snapshot.formerName() == null);
+        boolean hasUnderStreamsKey =
+                IntStream.range(0, partitions.size())
+                        .mapToObj(id ->
+                                keys.getOrDefault(new PartitionScoped<>(id, stream), defaultKey))
+                        .distinct()
+                        .flatMap(key -> stream(SnapshotStreams.of(stream), key).stream())
+                        .anyMatch(snapshot -> snapshot.formerName() == null);
+        return hasUnderStreamsKey || hasSnapshotUnderOwnKey(SnapshotStreams.of(stream));
+    }
+
+    private boolean hasSnapshotUnderOwnKey(String snapshots) throws CommandException {
+        return snapshots.getBytes(UTF_8).length <= StreamId.MAX_LENGTH_BYTES
+                && stream(snapshots, keyOf(snapshots, /* named= */ null)).stream()
+                        .anyMatch(event ->
+                                event.formerName() == null
+                                        && event.name().equals(SnapshotStreams.EVENT_NAME));
     }
 
     /** Returns the last version assigned in a stream, or -1. */

@@ -257,6 +257,19 @@ class ClientErasureTest {
         assertThat(progressOf(tagged, "waiting")).isEqualTo(3);
     }
 
+    @Test
+    void snapshotsUnderTheirOwnKey_areReportedButNotErased() throws IOException {
+        orders.append(stream, ExpectedVersion.any(), PLACED);
+        client.command("EAPPEND", stream + "~", "Snapshot", "state").join();
+        client.command("EAPPEND", stream + "~", "Other", "unrelated").join();
+
+        client.command("EERASE", stream, "-", "+").join();
+
+        assertThat(progressOf(stream, "snapshots_remain")).isOne();
+        client.command("EERASE", stream + "~", 0, 0).join();
+        assertThat(progressOf(stream, "snapshots_remain")).isZero();
+    }
+
     private long progressOf(String id, String field) throws IOException {
         var nodes = (RespValue.Array) client.command("EERASED", id).join();
         return nodes.elements().get(0).asDictionary().number(field);

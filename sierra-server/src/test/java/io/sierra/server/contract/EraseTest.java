@@ -162,6 +162,20 @@ class EraseTest extends AbstractServerTest<RealServer> {
         assertThat(call("ESCAN keyed~ - +").toString()).contains("unrelated");
     }
 
+    @Test
+    void snapshotsUnderTheirOwnKey_areReportedButNotErased() throws IOException {
+        call("EAPPEND größe Named");
+        call("EAPPEND größe~ Snapshot state");
+        call("EAPPEND größe~ Other unrelated");
+
+        call("EERASE größe - +");
+
+        assertThat(call("ESCAN größe~ 0 0").toString()).contains("state");
+        assertThat(progress("größe", "snapshots_remain")).isOne();
+        call("EERASE größe~ 0 0");
+        assertThat(progress("größe", "snapshots_remain")).isZero();
+    }
+
     /** Without its latest checkpoint, a processor or group would reprocess every event. */
     @ParameterizedTest
     @CsvSource({"$processor-größe-1, ProcessorChanged", "$group-größe, GroupChanged"})
