@@ -48,7 +48,7 @@ SIGNS = {"Deposited": 1, "Withdrawn": -1}
 DATABASE_URL = os.environ.get("DATABASE_URL", "")
 MIGRATION = (
     "CREATE TABLE IF NOT EXISTS balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL)",
-    "CREATE TABLE IF NOT EXISTS sierradb_read_models (name TEXT PRIMARY KEY, token TEXT NOT NULL)",
+    "CREATE TABLE IF NOT EXISTS sierradb_read_models (name TEXT NOT NULL PRIMARY KEY, token TEXT NOT NULL)",
 )
 SELECT_BALANCES = "SELECT account, balance FROM balances"
 ADD_TO_BALANCE = """

@@ -13,7 +13,7 @@ from ._token import position_of
 REBUILD = "Call reset, or rebuild the read model under a new name, into new tables beside the old ones"
 
 _INCOMPLETE = "incomplete"  # other clients store this position if a handler has committed a part of a page
-_COLUMNS = "(name TEXT PRIMARY KEY, token TEXT NOT NULL)"
+_COLUMNS = "(name TEXT NOT NULL PRIMARY KEY, token TEXT NOT NULL)"  # a key of SQLite is nullable by default
 
 
 class TableMissingError(ProjectionError):

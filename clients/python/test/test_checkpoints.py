@@ -268,3 +268,10 @@ def test_stop_rolls_back_before_the_next_event(catch_up, open_db, db):
     stop, handled = threading.Event(), []
     catch_up(db, lambda db, event: (insert(db, event), handled.append(event.version), stop.set()), stop=stop)
     assert (handled, bookings(open_db), stored_token(open_db)) == ([0], [], "")
+
+
+@only_sqlite
+def test_columns_are_not_nullable_as_migration_tools_expect(catch_up, open_db, db):
+    catch_up(db, insert)
+    required = run_sql(open_db, "SELECT name FROM pragma_table_info('sierradb_read_models') WHERE \"notnull\"")
+    assert required == ["name", "token"]
