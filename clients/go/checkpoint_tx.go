@@ -54,7 +54,7 @@ func (t *checkpointTx) prepare() error {
 	}
 	if t.hasLostARace {
 		t.hasLostARace = false
-		if err := lockBeforeSnapshot(t.lease, t.tx, t.table()); err != nil {
+		if err := t.settings.lockBeforeSnapshot(t.lease, t.tx, t.table()); err != nil {
 			return t.classify(err)
 		}
 	}

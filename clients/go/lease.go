@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"errors"
 	"io"
-	"reflect"
 	"sync"
 	"time"
 
@@ -47,24 +46,6 @@ func newLease(ctx context.Context, pool *sqlPool, conn *sql.Conn) *lease {
 	return l
 }
 
-// socketOf returns what interrupts a driver's read. For pgx, that is Conn().PgConn().Conn(). The connection of lib/pq
-// can itself be closed during a read.
-func socketOf(driverConn any) io.Closer {
-	call := func(method reflect.Value) reflect.Value {
-		if !method.IsValid() || method.Type().NumIn() != 0 || method.Type().NumOut() != 1 {
-			return reflect.ValueOf(struct{}{})
-		}
-		return method.Call(nil)[0]
-	}
-	value := call(reflect.ValueOf(driverConn).MethodByName("Conn"))
-	value = call(value.MethodByName("PgConn"))
-	value = call(value.MethodByName("Conn"))
-	if socket, ok := value.Interface().(io.Closer); ok {
-		return socket
-	}
-	return driverConn.(io.Closer)
-}
-
 func (l *lease) isSQLite() bool { return l.pool.isSQLite.Load() }
 
 // expectReplyWithin replaces the limit for replies.
@@ -83,11 +64,11 @@ func (l *lease) cut() {
 	_ = l.socket.Close()
 }
 
-// discard keeps the connection from returning to the pool. A connection to SQLite may hold the only copy of a database.
+// discard marks the connection as lost.
 func (l *lease) discard() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.isLost = !l.isSQLite()
+	l.isLost = true
 }
 
 // classify is like markTransient, and also discards a connection that is lost.

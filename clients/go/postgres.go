@@ -10,6 +10,8 @@ import (
 
 // All settings are local to a transaction, as PgBouncer requires.
 const (
+	idleMillis = "30000"
+
 	selectReadOnly = "current_setting('transaction_read_only') = 'on'"
 
 	findPostgresTable = `
@@ -18,20 +20,22 @@ const (
 			WHERE pg_class.oid = to_regclass($1)), '')`
 
 	// The idle timeout unlocks the checkpoint of an instance that has frozen or vanished. It replaces only a longer
-	// default of the server. Reading pg_settings takes a millisecond, so $2 and $3 pass an earlier result. OFFSET makes
-	// the subquery read the settings before the outer query changes them.
+	// default of the server. Reading pg_settings takes a millisecond, so $4 passes the earlier result for the backend
+	// $2 and its timeout $3. OFFSET makes the subquery read the settings before the outer query changes them.
 	applySettings = `
-		SELECT backend, search_path, lock_timeout, limits_idle_time, set_config('lock_timeout', $1, true),
-			CASE WHEN limits_idle_time THEN set_config('idle_in_transaction_session_timeout', '30s', true) END
+		SELECT backend, search_path, lock_timeout, idle_timeout, limits_idle_time, set_config('lock_timeout', $1, true),
+			CASE WHEN limits_idle_time THEN set_config('idle_in_transaction_session_timeout', '` + idleMillis + `', true) END
 		FROM (
-			SELECT pg_backend_pid() AS backend, current_setting('search_path') AS search_path,
-				current_setting('lock_timeout') AS lock_timeout,
-				CASE WHEN pg_backend_pid() = $2 THEN $3::boolean ELSE EXISTS (
+			SELECT backend, search_path, lock_timeout, idle_timeout,
+				CASE WHEN backend = $2 AND idle_timeout = $3 THEN $4::boolean ELSE EXISTS (
 					SELECT FROM pg_settings
 					WHERE name = 'idle_in_transaction_session_timeout'
 						AND source NOT IN ('global', 'database', 'user', 'database user', 'client', 'session')
-						AND CASE WHEN vartype = 'integer' THEN setting::bigint NOT BETWEEN 1 AND 30000 END
+						AND CASE WHEN vartype = 'integer' THEN setting::bigint NOT BETWEEN 1 AND ` + idleMillis + ` END
 				) END AS limits_idle_time
+			FROM pg_backend_pid() AS backend, current_setting('search_path') AS search_path,
+				current_setting('lock_timeout') AS lock_timeout,
+				current_setting('idle_in_transaction_session_timeout') AS idle_timeout
 			OFFSET 0
 		) AS settings`
 
@@ -51,6 +55,7 @@ type postgresSettings struct {
 	backend        int64
 	searchPath     string
 	lockTimeout    string
+	idleTimeout    string
 	limitsIdleTime bool
 }
 
@@ -58,8 +63,8 @@ type postgresSettings struct {
 func (s *postgresSettings) apply(l *lease, tx *sql.Tx) error {
 	var found postgresSettings
 	var ignored any
-	err := tx.QueryRowContext(l.ctx, applySettings, lockTimeout(), s.backend, s.limitsIdleTime).
-		Scan(&found.backend, &found.searchPath, &found.lockTimeout, &found.limitsIdleTime, &ignored, &ignored)
+	err := tx.QueryRowContext(l.ctx, applySettings, lockTimeout(), s.backend, s.idleTimeout, s.limitsIdleTime).Scan(
+		&found.backend, &found.searchPath, &found.lockTimeout, &found.idleTimeout, &found.limitsIdleTime, &ignored, &ignored)
 	*s = found
 	return err
 }
@@ -73,14 +78,17 @@ func (s *postgresSettings) afterHandlers() string {
 }
 
 // lockBeforeSnapshot locks a table at the start of a transaction. A query would take the snapshot, but SHOW, SET and
-// LOCK do not.
-func lockBeforeSnapshot(l *lease, tx *sql.Tx, table string) error {
+// LOCK do not. The idle timeout of the previous transaction covers an instance that freezes before apply.
+func (s *postgresSettings) lockBeforeSnapshot(l *lease, tx *sql.Tx, table string) error {
 	var original string
 	if err := tx.QueryRowContext(l.ctx, "SHOW lock_timeout").Scan(&original); err != nil {
 		return err
 	}
-	lock := "LOCK TABLE " + table + " IN EXCLUSIVE MODE"
-	_, err := tx.ExecContext(l.ctx, setLockTimeout(lockTimeout())+"; "+lock+"; "+setLockTimeout(original))
+	statements := []string{setLockTimeout(lockTimeout()), "LOCK TABLE " + table + " IN EXCLUSIVE MODE", setLockTimeout(original)}
+	if s.limitsIdleTime {
+		statements = append(statements, "SET LOCAL idle_in_transaction_session_timeout = "+idleMillis)
+	}
+	_, err := tx.ExecContext(l.ctx, strings.Join(statements, "; "))
 	return err
 }
 

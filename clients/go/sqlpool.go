@@ -3,7 +3,6 @@ package sierradb
 import (
 	"context"
 	"database/sql"
-	"database/sql/driver"
 	"errors"
 	"sync"
 	"sync/atomic"
@@ -88,7 +87,7 @@ func (p *sqlPool) checkOpen() error {
 // each of which could otherwise cost a further timeout.
 func (p *sqlPool) use(ctx context.Context, work func(*lease) error) error {
 	isLost, err := p.lend(ctx, work)
-	if isLost {
+	if isLost && !p.isSQLite.Load() {
 		checked := make(chan struct{})
 		go func() {
 			defer close(checked)
@@ -188,8 +187,8 @@ func (p *sqlPool) put(b borrowed, isLost bool) {
 	if p.keepsAsReserve(b, isLost) {
 		return
 	}
-	if isLost {
-		_ = b.conn.Raw(func(any) error { return driver.ErrBadConn }) // makes database/sql close the connection
+	if isLost && !p.isSQLite.Load() { // a connection to SQLite may hold the only copy of a database
+		destroy(b.conn)
 	}
 	_ = b.conn.Close()
 }

@@ -1,8 +1,10 @@
 package sqltest
 
 import (
+	"context"
 	"crypto/rand"
 	"database/sql"
+	"database/sql/driver"
 	"net"
 	"net/url"
 	"sync"
@@ -10,6 +12,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/jackc/pgx/v5/stdlib"
+	"github.com/mattn/go-sqlite3"
+
+	sierradb "example.invalid/owner/sierradb.git/clients/go"
 	"example.invalid/owner/sierradb.git/clients/go/internal/limits"
 )
 
@@ -74,6 +81,62 @@ func TestReadOnlyConnectionsAreDiscarded(t *testing.T) {
 		}
 		f.succeeds(f.catchUp(record))
 		f.hasApplied("A A")
+	})
+}
+
+func TestReadOnlyConnectionLeavesAPoolOfPgx(t *testing.T) {
+	with(t, []string{"pgx"}, func(f *fixture) {
+		pool := must(pgxpool.New(f.ctx, f.source))
+		f.Cleanup(pool.Close)
+		f.db = stdlib.OpenDBFromPool(pool)
+		f.exec("SET default_transaction_read_only = on")
+		f.start(record)
+		f.eventually("the connection is closed", func() bool { return pool.Stat().NewConnsCount() > 1 })
+		f.await(f.decide(f.stream, "A"))
+	})
+}
+
+// A flakyConn is a connection to SQLite that reports itself as broken at the start of one transaction.
+type flakyConn struct {
+	driver.Conn
+	hasFailed *atomic.Bool
+}
+
+func (c flakyConn) Begin() (driver.Tx, error) {
+	if !c.hasFailed.Swap(true) {
+		return nil, driver.ErrBadConn
+	}
+	return c.Conn.Begin()
+}
+
+type flakyConnector struct {
+	source    string
+	hasFailed atomic.Bool
+}
+
+func (c *flakyConnector) Driver() driver.Driver { return &sqlite3.SQLiteDriver{} }
+
+func (c *flakyConnector) Connect(context.Context) (driver.Conn, error) {
+	conn, err := c.Driver().Open(c.source)
+	return flakyConn{Conn: conn, hasFailed: &c.hasFailed}, err
+}
+
+func TestBrokenConnectionToSQLiteIsNotReserved(t *testing.T) {
+	with(t, sqliteDrivers, func(f *fixture) {
+		f.db = sql.OpenDB(&flakyConnector{source: f.source})
+		defer f.db.Close()
+		f.db.SetMaxOpenConns(2)
+		f.decide(f.stream, "A")
+		f.succeeds(f.catchUp(record))
+		f.hasApplied("A")
+	})
+}
+
+func TestProtocolViolationOfAHandlerIsFinal(t *testing.T) {
+	with(t, postgresDrivers, func(f *fixture) {
+		f.decide(f.stream, "B")
+		err := f.catchUp(recordThen(func(tx *sql.Tx) error { return execute(tx, "DO 'BEGIN RAISE protocol_violation; END'") }))
+		f.errorSays(err, "protocol_violation")
 	})
 }
 
@@ -157,6 +220,19 @@ func TestIdleTimeoutOfTheConnectionWins(t *testing.T) {
 				})))
 			}
 		}
+	})
+}
+
+func TestIdleTimeoutThatTheSessionSetsLaterWins(t *testing.T) {
+	with(t, postgresDrivers, func(f *fixture) {
+		f.db.SetMaxOpenConns(1)
+		f.start(func(ctx context.Context, tx *sql.Tx, _ sierradb.Event) error {
+			return execute(tx, "INSERT INTO applied SELECT count(*), current_setting('idle_in_transaction_session_timeout') FROM applied")
+		})
+		f.await(f.decide(f.stream, "A"))
+		f.exec("SET idle_in_transaction_session_timeout = '1h'")
+		f.await(f.decide(f.stream, "B"))
+		f.hasApplied("30s 1h")
 	})
 }
 
