@@ -46,6 +46,9 @@ ACCOUNTS = Filter(prefixes=["account:"])
 SIGNS = {"Deposited": 1, "Withdrawn": -1}
 
 DATABASE_URL = os.environ.get("DATABASE_URL", "")
+
+# Runs only while the table balances is missing. A checkpoint table that is lost later must not be created again,
+# because the read model would then add every amount a second time.
 MIGRATION = (
     "CREATE TABLE IF NOT EXISTS balances (account TEXT PRIMARY KEY, balance BIGINT NOT NULL)",
     "CREATE TABLE IF NOT EXISTS sierradb_read_models (name TEXT NOT NULL PRIMARY KEY, token TEXT NOT NULL)",
@@ -157,8 +160,11 @@ async def notify(event: Event) -> None:
 async def open_sqlite() -> AsyncIterator[object]:
     """Requests can share this connection with the read model, because its handler never suspends."""
     with TemporaryDirectory() as directory, closing(sqlite3.connect(DATABASE_URL or f"{directory}/balances.db")) as db:
-        for statement in MIGRATION:
-            db.execute(statement)
+        with db:
+            db.execute("BEGIN IMMEDIATE")  # instances can start together
+            if not db.execute("SELECT 1 FROM sqlite_master WHERE name = 'balances'").fetchall():
+                for statement in MIGRATION:
+                    db.execute(statement)
         yield db
 
 
@@ -173,8 +179,10 @@ async def open_postgres() -> AsyncIterator[object]:
     async with AsyncConnectionPool(DATABASE_URL, kwargs=settings, open=False, timeout=10, reconnect_timeout=5) as pool:
         async with pool.connection() as db:
             await db.execute("SELECT pg_advisory_xact_lock(hashtext('balances'))")  # instances can start together
-            for statement in MIGRATION:
-                await db.execute(statement)
+            cursor = await db.execute("SELECT 1 WHERE to_regclass('balances') IS NOT NULL")
+            if not await cursor.fetchall():
+                for statement in MIGRATION:
+                    await db.execute(statement)
         yield pool
 
 
