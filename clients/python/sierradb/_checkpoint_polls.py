@@ -104,7 +104,7 @@ class _Reader:
         self._pool = pool
         self._schema = schema
         self._checkpoint = Checkpoint(name, schema)
-        self.database = Database.of(db, pool, is_stopped)
+        self.database = Database.of(db, pool, is_stopped, runs_handlers=False)
 
     async def next(self, pause: float, deadline: Deadline) -> Reading:
         await self._pool.sleep(pause)

@@ -24,7 +24,8 @@ Alternative: TypeAlias = Callable[[Callable[[], bool]], "Database"]  # takes the
 
 _CONNECT_SECONDS = 15
 _REOPEN_SECONDS = 30  # for a connection that may have had other hosts
-_USE_POOL = "pass a pool or a function that opens a connection, because psycopg forgets all hosts but the connected one"
+_USE_POOL = "pass a pool or a function that opens a connection"
+_ONE_ADDRESS = "psycopg remembers only the connected address"
 
 # libpq reports no SQLSTATE for a failed login.
 _PERMANENT_LOGIN_FAILURES = ("authentication failed", "no password supplied", "does not exist")
@@ -42,12 +43,12 @@ class Database(ABC):
         self._is_stopped = is_stopped
 
     @staticmethod
-    def of(db: Db, pool: Pool, is_stopped: Callable[[], bool]) -> "Database":
+    def of(db: Db, pool: Pool, is_stopped: Callable[[], bool], *, runs_handlers: bool) -> "Database":
         pool.adopt()
         if is_sqlite(db):
             return _SharedConnection(db, pool, is_stopped)
         if _is_psycopg(db):
-            return _ReplaceableConnection(db, pool, is_stopped)
+            return _ReplaceableConnection(db, pool, is_stopped, runs_handlers=runs_handlers)
         if hasattr(db, "getconn"):
             return _ConnectionPool(db, pool, is_stopped)
         if is_function(db):
@@ -246,22 +247,32 @@ class _ConnectionCopy(_ConnectionFactory):
 
 
 class _ReplaceableConnection(_ConnectionCopy):
-    """Uses the application's psycopg connection, and after its loss a copy."""
+    """Uses the application's psycopg connection, and after its loss a copy.
 
-    def __init__(self, db: Db, pool: Pool, is_stopped: Callable[[], bool]) -> None:
+    Handlers need a copy with the settings that the connection had at the start of the call: with another search path,
+    they would write to other tables.
+    """
+
+    def __init__(self, db: Db, pool: Pool, is_stopped: Callable[[], bool], *, runs_handlers: bool) -> None:
         self._original = _SharedConnection(db, pool, is_stopped)
         super().__init__(db, pool, is_stopped)
+        self._runs_handlers = runs_handlers
+        self._must_read_settings = runs_handlers or not self._settings.are_known
         self._reopening: Deadline | None = None
 
     @asynccontextmanager
     async def session(self, deadline: Deadline) -> AsyncIterator[Dialect]:
         if self._is_original_lost():
+            if self._runs_handlers and not self._settings.are_known:
+                raise SierraError(f"CONNECTION the connection was lost before its settings could be read: {_USE_POOL}")
             async with super().session(deadline) as dialect:
                 yield dialect
             return
         try:
             async with self._original.session(deadline) as dialect:
-                await self._settings.remember(dialect.session, is_async=self._pool.is_async)
+                if self._must_read_settings:
+                    await self._settings.remember(dialect.session, is_async=self._pool.is_async)
+                    self._must_read_settings = False
                 yield dialect
         finally:
             self._is_original_lost()
@@ -292,14 +303,14 @@ class _ReplaceableConnection(_ConnectionCopy):
                 raise
             if self._settings.may_lack_hosts() and not self._reopening.remaining():
                 raise SierraError(
-                    f"CONNECTION the lost connection cannot be reopened ({error}): {_USE_POOL}"
+                    f"CONNECTION the lost connection cannot be reopened ({error}): {_USE_POOL}, because {_ONE_ADDRESS}"
                 ) from error
             raise TemporaryFailure(self._describe_loss(error)) from error
         self._reopening = None
         return connection
 
     def _describe_loss(self, error: BaseException) -> str:
-        return f"{error} (if the database has moved to another host, {_USE_POOL})"
+        return f"{error} (if the database has moved to another host, {_USE_POOL}, because {_ONE_ADDRESS})"
 
 
 def is_function(db: Db) -> bool:

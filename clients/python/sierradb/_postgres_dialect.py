@@ -18,7 +18,8 @@ _TEMPORARY = (_SERIALIZATION_FAILURE, "40P01", "55P03")  # also a deadlock and a
 _CANCELED = "57014"  # by a statement timeout that is shorter than the wait for a lock
 _CREATED_CONCURRENTLY = ("23505", "42P07", "42710")
 _MISSING = ("42P01", "3F000")  # the table or its schema
-_UNUSABLE = ("25006", "25P03", "57P0", "08")  # read-only, idle for too long, shut down, disconnected
+# Read-only, idle for too long, shut down, disconnected. 08P01 can also be a statement with too few parameters.
+_UNUSABLE = ("25006", "25P03", "57P0", "080")
 _NO_SUCH_CURSOR = "34000"
 
 # OFFSET makes the subquery read the settings before the outer query changes them.

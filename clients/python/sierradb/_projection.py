@@ -74,13 +74,14 @@ class Projection:
         self._pool = pool
         self._name = name
         self._options = options
-        self._version = int(filter.version or 0)
+        self._version = max(int(filter.version or 0), 0)  # the server rejects a negative version
         self._is_stopped = is_stopped
         self._until_stopped = Deadline(math.inf, is_stopped)
         self._is_complete = False
         self._is_committing = False
+        self._has_tried_to_take_over = False
         self._last_token: str | None = None  # the last token that this instance has read or committed
-        self._database = Database.of(db, pool, is_stopped)
+        self._database = Database.of(db, pool, is_stopped, runs_handlers=True)
         self._watch = HandlerWatch(pool, self._database, is_stopped)
         self._follower = Follower(pool, "", filter, name, is_stopped)
         self._expiry = ExpiryDetector(name, as_sequence(filter.prefixes))
@@ -105,7 +106,7 @@ class Projection:
                 token = token or await self._stored_token()
                 if version_of(token) > self._version:
                     return version_of(token)
-                token = await (self._take_over() if version_of(token) < self._version else self._advance(token))
+                token = await (self._take_over(token) if version_of(token) < self._version else self._advance(token))
                 backoff.on_success()
             except TemporaryFailure as failure:
                 token = None
@@ -136,10 +137,10 @@ class Projection:
                 await self._checkpoint.insert(dialect, self._lock_wait())
         return token
 
-    async def _advance(self, token: str) -> str | None:
+    async def _advance(self, token: str, limit: Deadline | None = None) -> str | None:
         """Returns the token that this instance has committed, or None if the stored token must be read again."""
         try:
-            page = await self._poll(token)
+            page = await self._poll(token, limit)
         except SierraError:
             if self._is_stopped() or await self._stored_token() != token:
                 return None
@@ -159,11 +160,19 @@ class Projection:
             await self._apply(dialect, page.events)
         return True
 
-    async def _take_over(self) -> str | None:
-        """Stores this instance's higher version. Polls under the lock, because a busy instance could win every race.
+    async def _take_over(self, token: str) -> str | None:
+        """Stores this instance's higher version. That needs a poll, because the filter may have changed too."""
+        if self._has_tried_to_take_over:
+            committed = await self._take_over_under_lock()
+        else:
+            self._has_tried_to_take_over = True
+            committed = await self._advance(token, self._until_stopped)
+        if committed:
+            log.info("the read model %r has stored the filter version %d", self._name, self._version)
+        return committed
 
-        Only the server can issue the token, because the filter may have changed with the version.
-        """
+    async def _take_over_under_lock(self) -> str | None:
+        """Polls inside the transaction, because a busy instance of an older version could win every race."""
         async with self._page_session() as dialect:
             async with self._checkpoint.locked(dialect, self._lock_wait()) as token:
                 if token is None or version_of(token) >= self._version:
@@ -175,7 +184,6 @@ class Projection:
                 if page is None or not await self._checkpoint.replace(dialect, token, page.token):
                     return None
                 await self._apply(dialect, page.events)
-        log.info("the read model %r has stored the filter version %d", self._name, self._version)
         self._record(page)
         return page.token
 

@@ -24,7 +24,7 @@ class ConnectionSettings:
         self.is_lost = False
         options = () if connection.closed and not connection.broken else connection.pgconn.info
         self._parameters: dict[str, str] = {each.keyword.decode(): each.val.decode() for each in options if each.val}
-        self._keeps_address = "host" not in self._parameters
+        self._pins_address = False  # whether `hostaddr` overrides a host name
         self._settings: list[Any] | None = None
 
     @staticmethod
@@ -33,24 +33,29 @@ class ConnectionSettings:
             _settings_by_connection[connection] = ConnectionSettings(connection)
         return _settings_by_connection[connection]
 
+    @property
+    def are_known(self) -> bool:
+        return self._settings is not None
+
     def may_lack_hosts(self) -> bool:
-        """Returns whether the parameters suggest a list of hosts, of which psycopg keeps only the connected host."""
+        """Returns whether the parameters suggest further addresses, of which psycopg keeps only the connected one."""
         return (
-            self._parameters.get("target_session_attrs", "any") != "any"
+            self._pins_address
+            or self._parameters.get("target_session_attrs", "any") != "any"
             or self._parameters.get("load_balance_hosts", "disable") != "disable"
         )
 
     async def remember(self, session: Session, *, is_async: bool) -> None:
-        """Records, once, what cannot be found out after the loss of the connection."""
-        if self._settings is None:
-            self._keeps_address = await self._has_own_address(is_async)
-            async with session.reading(Deadline(LOCK_WAIT_SECONDS)):
-                self._settings = await session.query(_SELECT_SETTINGS)
+        """Records what cannot be found out after the loss of the connection."""
+        if not self.are_known:
+            self._pins_address = await self._has_own_address(is_async)
+        async with session.reading(Deadline(LOCK_WAIT_SECONDS)):
+            self._settings = await session.query(_SELECT_SETTINGS)
 
     async def open_like(self, original: Db) -> Db:
         """Returns a connection that still needs `restore`."""
         parameters: dict[str, object] = {"connect_timeout": _CONNECT_SECONDS, **self._parameters}
-        if not self._keeps_address:
+        if "host" in parameters and not self._pins_address:
             parameters.pop("hostaddr", None)
         for attribute in _ATTRIBUTES:
             parameters[attribute] = getattr(original, attribute)
@@ -67,7 +72,7 @@ class ConnectionSettings:
         """psycopg stores the resolved host as `hostaddr`, so only another address can be the application's choice."""
         host, address = self._parameters.get("host"), self._parameters.get("hostaddr")
         if host is None or address is None or host == address:
-            return True
+            return False
         lookup = asyncio.get_running_loop().getaddrinfo if is_async else socket.getaddrinfo
         try:
             answers = await resolve(lookup(host, None, type=socket.SOCK_STREAM))

@@ -24,7 +24,7 @@ class Reset:
         require_function(clear, "clear must be a function of a connection", is_async=pool.is_async)
         self._pool = pool
         self._clear = clear
-        self._database = Database.of(db, pool, lambda: False)
+        self._database = Database.of(db, pool, lambda: False, runs_handlers=True)
         self._watch = HandlerWatch(pool, self._database, lambda: False)
         self._may_have_committed = False
 

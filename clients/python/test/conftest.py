@@ -80,6 +80,17 @@ def dsn():
         admin.execute(f"DROP SCHEMA {schema} CASCADE")
 
 
+@pytest.fixture
+def tenant(dsn):
+    """A second schema, and its quoted name."""
+    name = f'客户 "%s" $1.{uuid4().hex[:12]}'
+    with psycopg.connect(dsn, autocommit=True) as admin:
+        quoted = psycopg.sql.Identifier(name).as_string(admin)
+        admin.execute(f"CREATE SCHEMA {quoted}")
+        yield name, quoted
+        admin.execute(f"DROP SCHEMA {quoted} CASCADE")
+
+
 @pytest.fixture(params=MODES)
 def open_db(request, tmp_path):
     if request.param.startswith("sqlite"):

@@ -1,15 +1,16 @@
 """The checkpoint table, its schema, `reset` and filter versions."""
 
+import asyncio
 import logging
 import sqlite3
 import threading
 import time
 from functools import partial
-from uuid import uuid4
 
 import psycopg
 import pytest
 from bookings import (
+    CREATE,
     bookings,
     both_databases,
     clear,
@@ -23,6 +24,7 @@ from bookings import (
 from fake_server import Error
 from psycopg_pool import ConnectionPool
 from sierradb import (
+    AsyncStore,
     DivergedError,
     Filter,
     ProjectionError,
@@ -33,17 +35,6 @@ from sierradb import (
 )
 
 CREATE_CHECKPOINTS = "CREATE TABLE sierradb_read_models (name TEXT PRIMARY KEY, token TEXT NOT NULL)"
-
-
-@pytest.fixture
-def tenant(dsn):
-    """A second schema, and its quoted name."""
-    name = f'客户 "%s" $1.{uuid4().hex[:12]}'
-    with psycopg.connect(dsn, autocommit=True) as admin:
-        quoted = psycopg.sql.Identifier(name).as_string(admin)
-        admin.execute(f"CREATE SCHEMA {quoted}")
-        yield name, quoted
-        admin.execute(f"DROP SCHEMA {quoted} CASCADE")
 
 
 @pytest.fixture
@@ -167,6 +158,14 @@ def test_reset_keeps_the_version_and_allows_another_filter(
 
 
 @both_databases
+def test_reset_can_replace_tables(store, catch_up, open_db, db):
+    catch_up(db, insert)
+    store.reset("bookings", db, lambda db: (db.execute("DROP TABLE bookings"), db.execute(CREATE)))
+    catch_up(db, insert)
+    assert bookings(open_db) == [0, 1]
+
+
+@both_databases
 def test_failed_reset_changes_nothing(store, catch_up, open_db, db):
     with pytest.raises(ProjectionError, match="does not exist"):
         store.reset("bookings", db, pytest.fail)
@@ -217,6 +216,26 @@ def test_higher_version_is_stored_without_a_new_event(catch_up, version, open_db
         with pytest.raises(SupersededError, match="version above 10"):
             catch_up(db, insert, filter=version(older))
     catch_up(db, insert, filter=version(11))
+    assert bookings(open_db) == [0, 1]
+
+
+@only_sqlite
+def test_negative_version_is_rejected(catch_up, version, db):
+    with pytest.raises(SierraError, match="INVALIDARG"):
+        catch_up(db, insert, filter=version(-1))
+
+
+@only_sqlite
+def test_uncontested_new_version_holds_no_lock_while_other_tasks_run(url, version, outcome, open_db, db):
+    async def main():
+        async with AsyncStore.connect(url) as store:
+            instance = asyncio.create_task(store.project("bookings", db, insert, version(1), until_caught_up=True))
+            while not instance.done():
+                assert not db.in_transaction
+                await asyncio.sleep(0)
+            await instance
+
+    asyncio.run(main())
     assert bookings(open_db) == [0, 1]
 
 

@@ -8,11 +8,11 @@ from functools import partial
 
 import psycopg
 import pytest
-from bookings import bookings, insert, only_postgres, run_sql, until
+from bookings import CREATE, bookings, insert, only_postgres, run_sql, until
 from proxy import Proxy
 from psycopg.conninfo import conninfo_to_dict, make_conninfo
 from psycopg_pool import ConnectionPool
-from sierradb import Filter, SierraError
+from sierradb import Filter, ProjectionError, SierraError
 
 pytestmark = [only_postgres, pytest.mark.usefixtures("open_db")]
 
@@ -72,6 +72,15 @@ def test_read_only_connections_leave_the_pool(catch_up, book, dsn, open_db):
         catch_up(pool, insert)
         assert first.closed and second.closed
     assert bookings(open_db) == [0, 1, 2]
+
+
+def test_malformed_statement_of_a_handler_is_no_lost_connection(catch_up, db):
+    def omit_parameter(db):
+        db.execute("SELECT $1::text, $2::text", ["one"])  # SQLSTATE 08P01
+
+    with pytest.raises(ProjectionError, match="ProtocolViolation"):
+        catch_up(db, after_fault(omit_parameter))
+    assert not db.closed
 
 
 def test_silence_after_a_statement_of_the_client(project, driver, proxy, open_db, monkeypatch):
@@ -196,14 +205,44 @@ def test_reconnection_resolves_the_host_name_again(catch_up, proxy, open_db, mon
     assert bookings(open_db) == [0, 1]
 
 
-def test_connection_that_may_have_had_other_hosts_advises_a_pool(catch_up, proxy, monkeypatch):
+def test_reopened_connection_has_the_settings_of_the_current_call(catch_up, tenant, proxy, open_db):
+    with closing(psycopg.connect(proxy.dsn, autocommit=True)) as db:
+        catch_up(db, insert)
+        db.execute(f"SET search_path TO {tenant[1]}")
+        db.execute(CREATE)
+        catch_up(db, after_fault(lambda db: proxy.disconnect()))
+    assert bookings(open_db) == [0, 1]
+    assert run_sql(open_db, f"SELECT version FROM {tenant[1]}.bookings ORDER BY version") == [0, 1]
+
+
+def test_connection_that_is_lost_before_its_settings_are_known_advises_a_pool(store, catch_up, tenant, proxy, open_db):
+    with closing(psycopg.connect(proxy.dsn, autocommit=True)) as db:
+        db.execute(f"SET search_path TO {tenant[1]}")
+        proxy.disconnect()
+        with pytest.raises(SierraError, match="pass a pool or a function"):
+            catch_up(db, insert)
+        with pytest.raises(SierraError, match="pass a pool or a function"):
+            store.reset("bookings", db, pytest.fail)
+    assert bookings(open_db) == []
+
+
+@pytest.mark.parametrize(
+    "parameters", [{"target_session_attrs": "read-write"}, {"host": "moved.test", "hostaddr": "127.0.0.1"}]
+)
+def test_connection_that_may_have_had_other_hosts_advises_a_pool(catch_up, proxy, parameters, monkeypatch):
     def fail(db):
         proxy.is_refusing = True
         proxy.disconnect()
 
     monkeypatch.setattr("sierradb._database._REOPEN_SECONDS", 0.05)
+    resolve = socket.getaddrinfo
+    monkeypatch.setattr(
+        socket,
+        "getaddrinfo",
+        lambda host, *arguments, **options: resolve(host.replace("moved.test", "127.0.0.2"), *arguments, **options),
+    )
     with (
-        closing(psycopg.connect(proxy.dsn, target_session_attrs="read-write")) as db,
+        closing(psycopg.connect(proxy.dsn, **parameters)) as db,
         pytest.raises(SierraError, match="pass a pool or a function"),
     ):
         catch_up(db, after_fault(fail))
