@@ -118,6 +118,34 @@ describe("a shared pool", optionsOf(postgres), () => {
     await Promise.all([store.close(), running]);
   });
 
+  test("of two connections serves a handler's own query after a poll", async (t) => {
+    const { store, open, outcome, book, insert, project, assertAmounts } = await setUp(t, postgres);
+    const [isPolling, isInHandler] = [gate(), gate()];
+    let beforeReply = () => {};
+    const pool = open("", { max: 2, connectionTimeoutMillis: 10_000 });
+    onPoll(pool, () => beforeReply());
+    async function handler(db, event) {
+      if (event.data === 3) isInHandler.open();
+      (await pool.connect()).release();
+      await insert(db, event);
+    }
+    const running = project({ handler, untilCaughtUp: false }, pool);
+    await store.waitFor("model", open(), outcome, PATIENTLY);
+    // A waiter's poll occupies the reserved connection, so the page takes the other connection.
+    const waiting = store.waitFor("model", pool, outcome, PATIENTLY);
+    beforeReply = () => {
+      beforeReply = () => {};
+      isPolling.open();
+      return isInHandler;
+    };
+    await isPolling;
+    const last = await book(3);
+    await Promise.race([running, store.waitFor("model", open(), last, PATIENTLY)]);
+    await assertAmounts(1, 2, 3);
+    await waiting;
+    await Promise.all([store.close(), running]);
+  });
+
   test("can end while project has reserved a connection", async (t) => {
     const { store, db, open, outcome, project } = await setUp(t, postgres);
     const pool = new db.constructor(open().options);

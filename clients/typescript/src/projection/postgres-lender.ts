@@ -20,15 +20,18 @@ const lendersOfPools = new WeakMap<PostgresPool, Lender>();
 
 /**
  * Lends the connections of a pool to all read models of the process. While projections run, the
- * lender keeps one connection, because requests that wait for a read model can hold all others.
+ * lender keeps the last connection that is returned, because requests that wait for a read model
+ * can hold all others.
  */
 export class Lender {
   private readonly borrowers: Borrower[] = [];
   /** The number of unanswered calls of `pool.connect`, which cannot be cancelled. */
   private requests = 0;
   private reservations = 0;
+  /** The number of connections that borrowers have. */
+  private loans = 0;
+  /** The idle connection that the lender keeps. */
   private reserved?: DriverClient;
-  private isReservedIdle = false;
   private endCheck?: NodeJS.Timeout;
 
   private constructor(readonly pool: DriverPool) {}
@@ -48,7 +51,7 @@ export class Lender {
     return () => {
       if (--this.reservations > 0) return;
       clearInterval(this.endCheck);
-      this.dropReserved();
+      this.takeReserved()?.release();
     };
   }
 
@@ -59,9 +62,10 @@ export class Lender {
   /** Returns the reserved connection or another one, whichever is free first. */
   async borrow(signal: AbortSignal): Promise<DriverClient> {
     this.checkOpen();
-    if (this.reserved && this.isReservedIdle) {
-      this.isReservedIdle = false;
-      return this.reserved;
+    const reserved = this.takeReserved();
+    if (reserved) {
+      this.loans++;
+      return reserved;
     }
     const lent = new Promise<DriverClient>((resolve, reject) => {
       this.borrowers.push({ resolve, reject });
@@ -79,22 +83,21 @@ export class Lender {
   }
 
   takeBack(client: DriverClient): void {
-    this.reserveIfNeeded(client);
-    if (client !== this.reserved) return client.release();
-    const borrower = this.borrowers.shift();
-    if (borrower) borrower.resolve(client);
-    else this.isReservedIdle = true;
+    this.loans--;
+    if (this.needsReserve) this.lendOrKeep(client);
+    else client.release();
   }
 
   /** Closes a borrowed connection instead of returning it to the pool. */
   discard(client: DriverClient): void {
-    if (client === this.reserved) this.dropReserved();
-    client.release(true);
-    closeSocket(client);
+    this.loans--;
+    destroy(client);
   }
 
-  private get shouldReserve(): boolean {
-    return this.reservations > 0 && !this.pool.ending && (this.pool.options?.max ?? 1) > 1;
+  /** Whether projections run, and have no connection. A pool of one connection cannot spare it. */
+  private get needsReserve(): boolean {
+    if (this.reservations === 0 || this.loans > 0 || this.reserved) return false;
+    return !this.pool.ending && (this.pool.options?.max ?? 1) > 1;
   }
 
   private requestConnections(): void {
@@ -106,7 +109,7 @@ export class Lender {
   private async requestConnection(): Promise<void> {
     this.requests++;
     try {
-      this.lendNew(await this.connect());
+      this.lendOrKeep(await this.connect());
     } catch (error) {
       // A borrower has its own timeout, which began later if the request is left from another one.
       if (!(error instanceof RetryableError)) this.borrowers.shift()?.reject(error);
@@ -128,7 +131,7 @@ export class Lender {
     try {
       return await withinTimeout(connecting, limits.replyMs);
     } catch (error) {
-      connecting.then((client) => this.lendNew(client), ignore);
+      connecting.then((client) => this.lendOrKeep(client), ignore);
       if (error instanceof RetryableError) {
         await Promise.all(attempts.filter(isConnecting).map(endAttempt));
       }
@@ -136,41 +139,40 @@ export class Lender {
     }
   }
 
-  private lendNew(client: DriverClient): void {
+  private lendOrKeep(client: DriverClient): void {
     ignoreErrorEvents(client);
-    this.reserveIfNeeded(client);
     const borrower = this.borrowers.shift();
-    if (borrower) borrower.resolve(client);
-    else this.takeBack(client);
+    if (borrower) {
+      this.loans++;
+      borrower.resolve(client);
+    } else if (this.needsReserve) {
+      this.reserved = client.on("error", this.onReservedLost);
+    } else {
+      client.release();
+    }
   }
 
-  private reserveIfNeeded(client: DriverClient): void {
-    if (this.reserved || !this.shouldReserve) return;
-    this.reserved = client;
-    client.on("error", this.onReservedLost);
-  }
-
-  /** Returns an idle connection to the pool. A borrowed one follows when its borrower is done. */
-  private dropReserved(): void {
-    const { reserved, isReservedIdle } = this;
+  private takeReserved(): DriverClient | undefined {
+    const { reserved } = this;
     this.reserved = undefined;
-    this.isReservedIdle = false;
-    reserved?.off("error", this.onReservedLost);
-    if (isReservedIdle) reserved?.release();
+    return reserved?.off("error", this.onReservedLost);
   }
 
   private readonly onReservedLost = (): void => {
-    if (this.reserved && this.isReservedIdle) {
-      this.isReservedIdle = false;
-      this.discard(this.reserved);
-    }
+    const reserved = this.takeReserved();
+    if (reserved) destroy(reserved);
   };
 
   /** `pool.end` waits for the reserved connection, and never answers the queued requests. */
   private onPoolEnding(): void {
-    this.dropReserved();
+    this.takeReserved()?.release();
     for (const borrower of this.borrowers.splice(0)) borrower.reject(poolEnded());
   }
+}
+
+function destroy(client: DriverClient): void {
+  client.release(true);
+  closeSocket(client);
 }
 
 function poolEnded(): Error {
