@@ -116,6 +116,24 @@ describe("a handler's statement", optionsOf(postgres), () => {
       await assertAmounts(1, 2);
     });
   }
+
+  test("is abandoned if the host answers no new connection either", async (t) => {
+    const { db, open, insert, project, assertAmounts, logged } = await setUp(t, postgres);
+    const proxy = await startProxy(t, process.env.POSTGRES_URL);
+    shorten(t, { ...QUICK_CHECKS, backendCheckMs: 10, replyMs: 1000 });
+    let pid, thaw;
+    async function handler(client, event) {
+      pid ??= client.processID;
+      thaw ??= proxy.freeze();
+      await insert(client, event);
+    }
+    const running = project({ handler }, open("", { connectionString: proxy.url }));
+    await eventually(() => logged(/silent.*unreachable/).length);
+    thaw();
+    await db.query("SELECT pg_terminate_backend($1, 60000)", [pid]);
+    await running;
+    await assertAmounts(1, 2);
+  });
 });
 
 describe("a frozen instance", optionsOf(postgres), () => {

@@ -1,3 +1,4 @@
+import { type DriverError, RetryableError } from "./checkpoint.js";
 import { limits } from "./limits.js";
 import {
   closeSocket,
@@ -9,7 +10,9 @@ import {
 } from "./postgres-driver.js";
 import type { Session } from "./postgres-session.js";
 
-type BackendState = "ended" | "idle" | "busy" | "unknown";
+const NO_ROUTE = /^(EHOSTUNREACH|ENETUNREACH|ETIMEDOUT)$/;
+
+type BackendState = "ended" | "idle" | "busy" | "unreachable" | "unknown";
 
 /**
  * Abandons a session whose connection is silent, until the returned function is called. A handler's
@@ -18,15 +21,23 @@ type BackendState = "ended" | "idle" | "busy" | "unknown";
 export function watchBackend(pool: DriverPool, session: Session, pid: string): () => void {
   let watched: number | undefined;
   let durationMs = 0;
+  let lastState: BackendState | undefined;
 
   async function check(): Promise<void> {
     const statement = session.pendingStatement;
     const isSame = statement !== undefined && statement === watched;
     durationMs = isSame ? durationMs + limits.backendCheckIntervalMs : 0;
     watched = statement;
+    if (!isSame) lastState = undefined;
     if (durationMs < limits.slowStatementMs) return;
     const state = await stateOf(pool, pid);
-    if ((state === "ended" || state === "idle") && session.pendingStatement === statement) {
+    // One attempt to connect can also time out on a server that is only overloaded.
+    const isFrozen = state === "unreachable" && lastState === "unreachable";
+    lastState = state;
+    if (
+      (state === "ended" || state === "idle" || isFrozen) &&
+      session.pendingStatement === statement
+    ) {
       session.abandon(`the connection is silent, and the state of its backend is "${state}"`);
     }
   }
@@ -39,20 +50,31 @@ export function watchBackend(pool: DriverPool, session: Session, pid: string): (
 async function stateOf(pool: DriverPool, pid: string): Promise<BackendState> {
   if (!pool.Client) return "unknown";
   let client: DriverClient | undefined;
+  let isConnected = false;
   try {
     client = new pool.Client(pool.options);
     ignoreErrorEvents(client);
+    await withinTimeout(client.connect(), limits.backendCheckMs);
+    isConnected = true;
     return await withinTimeout(queryState(client, pid), limits.backendCheckMs);
-  } catch {
-    return "unknown";
+  } catch (error) {
+    // A server that rejects the connection can still be running the statement.
+    return !isConnected && isUnanswered(error) ? "unreachable" : "unknown";
   } finally {
     client?.end().catch(ignore);
     closeSocket(client);
   }
 }
 
+/** The message is that of `pg` for the pool's `connectionTimeoutMillis`. */
+function isUnanswered(error: unknown): boolean {
+  const { code, message } = error as DriverError;
+  return (
+    error instanceof RetryableError || NO_ROUTE.test(String(code)) || message === "timeout expired"
+  );
+}
+
 async function queryState(client: DriverClient, pid: string): Promise<BackendState> {
-  await client.connect();
   // The reply of a statement that has just ended can still be on its way.
   const { rows } = await client.query(
     `SELECT CASE WHEN state LIKE 'idle%' AND state_change < now() - $2::interval
