@@ -30,6 +30,7 @@ for (const driver of [sqlite, postgres]) {
 
     test("is required with createTable: false, and the error's statement creates it", async (t) => {
       const { db, project, assertAmounts } = await setUp(t, driver);
+      await assert.rejects(project({ createTable: "false" }), /createTable must be true or false/);
       const error = await project({ createTable: false }).catch((error) => error);
       await assertAmounts();
       await driver.run(db, /CREATE TABLE .*/.exec(error.message)[0]);

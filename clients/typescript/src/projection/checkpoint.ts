@@ -2,14 +2,15 @@ import { SierraError } from "../errors.js";
 import type { Event } from "../events.js";
 
 export const TABLE = "sierradb_read_models";
-export const COLUMNS = "(name TEXT PRIMARY KEY, token TEXT NOT NULL)";
+export const COLUMNS = "(name TEXT NOT NULL PRIMARY KEY, token TEXT NOT NULL)";
 
 const MAX_CAUSES = 8;
 
 export interface SchemaOptions {
   /**
    * The schema of the table `sierradb_read_models`, or in SQLite an attached database. By default,
-   * PostgreSQL's search path decides. The option does not affect the application's statements.
+   * PostgreSQL's search path decides, and SQLite uses `main`. The option does not affect the
+   * application's statements.
    */
   schema?: string;
 }

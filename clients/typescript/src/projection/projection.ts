@@ -64,7 +64,7 @@ export class Projection<E extends NewEvent> {
     private readonly options: ProjectOptions<E, never>,
     private readonly stop: AbortSignal,
   ) {
-    const { handler, onDeletion, filter = {} } = options;
+    const { handler, onDeletion, filter = {}, createTable = true } = options;
     checkKeys("the options", options, [
       "handler",
       "filter",
@@ -78,6 +78,7 @@ export class Projection<E extends NewEvent> {
     checkKeys("the filter", filter, ["prefixes", "names", "filterVersion"]);
     checkHandler("handler", handler);
     if (onDeletion) checkHandler("onDeletion", onDeletion);
+    if (typeof createTable !== "boolean") throw new TypeError("createTable must be true or false");
     this.checkpoint = checkpointOf(name, db, options, this.cancel.signal);
     checkSynchronous(this.checkpoint, [handler, onDeletion]);
     this.filter = filter;
