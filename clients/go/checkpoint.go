@@ -66,7 +66,8 @@ func (c *checkpoint) table() string {
 // find looks for the table, and thereby learns whether the database is SQLite.
 func (c *checkpoint) find(ctx context.Context, l *lease) (isReadOnly bool, err error) {
 	if !l.isSQLite() {
-		err = l.queryRow(ctx, "SELECT coalesce(current_schema(), ''), "+selectReadOnly, nil, &c.currentSchema, &isReadOnly)
+		// A stop must not interrupt this query: that would close the connection, which may hold a database in memory.
+		err = l.queryRow(l.ctx, "SELECT coalesce(current_schema(), ''), "+selectReadOnly, nil, &c.currentSchema, &isReadOnly)
 		if err == nil {
 			return isReadOnly, l.queryRow(ctx, findPostgresTable, []any{c.table()}, &c.foundIn)
 		}

@@ -217,3 +217,17 @@ func TestStopRollsBackBeforeTheNextEvent(t *testing.T) {
 		f.hasApplied("")
 	})
 }
+
+func TestEarlyStopKeepsADatabaseInMemory(t *testing.T) {
+	with(t, sqliteDrivers, func(f *fixture) {
+		f.openPool(":memory:")
+		f.db.SetMaxOpenConns(1)
+		f.exec("CREATE TABLE applied (sequence BIGINT, name TEXT)")
+		for delay := range 300 {
+			ctx, cancel := context.WithTimeout(f.ctx, time.Duration(delay)*time.Microsecond)
+			f.succeeds(f.store.Project(ctx, model, f.db, f.options, record))
+			cancel()
+		}
+		f.hasApplied("")
+	})
+}
