@@ -129,7 +129,7 @@ public final class Boundary<E> {
                 }
                 return new Outcome<>(
                         intact.get().state(),
-                        OutcomeEvents.none(events, writeTo, version),
+                        OutcomeEvents.none(events, writeTo, version, view.events()),
                         version,
                         /* repeated= */ false);
             }

@@ -1,7 +1,9 @@
 package io.sierra.client;
 
 import java.util.AbstractList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -13,33 +15,59 @@ final class OutcomeEvents<E> extends AbstractList<E> {
     private final List<E> events;
     private final Supplier<Optional<Appended>> position;
 
-    private OutcomeEvents(List<E> events, Supplier<Optional<Appended>> position) {
+    /** The last event of each other stream that a decision without events has read. */
+    private final List<Appended> otherReads;
+
+    private OutcomeEvents(
+            List<E> events, Supplier<Optional<Appended>> position, List<Appended> otherReads) {
+        this.otherReads = otherReads;
         this.events = List.copyOf(events);
         this.position = position;
     }
 
     static <E> List<E> of(List<E> events, Appended appended) {
-        return new OutcomeEvents<>(events, () -> Optional.of(appended));
+        return new OutcomeEvents<>(events, () -> Optional.of(appended), List.of());
     }
 
     /** Returns no events. The position is that of a stream version, and is read only on demand. */
     static <E> List<E> none(TypedEvents<E> store, String stream, long version) {
+        return none(store, stream, version, List.of());
+    }
+
+    /** Returns no events, for a decision that has read these events, in the order of storage. */
+    static <E> List<E> none(
+            TypedEvents<E> store, String stream, long version, List<Recorded<E>> read) {
+        Map<String, Recorded<E>> lastByStream = new LinkedHashMap<>();
+        read.forEach(event -> lastByStream.put(event.stream(), event));
+        lastByStream.remove(stream);
         return new OutcomeEvents<>(
                 List.of(),
-                () -> version < 0 ? Optional.empty() : positionOf(store, stream, version));
+                () -> version < 0 ? Optional.empty() : positionOf(store, stream, version),
+                lastByStream.values().stream().map(OutcomeEvents::positionOf).toList());
     }
 
     private static Optional<Appended> positionOf(
             TypedEvents<?> store, String stream, long version) {
         return store.raw().read(stream).from(version).backwards().limit(1).stream()
                 .findFirst()
-                .map(last ->
-                        new Appended(
-                                stream,
-                                last.version(),
-                                last.partition(),
-                                last.sequence(),
-                                List.of(last.id())));
+                .map(OutcomeEvents::positionOf);
+    }
+
+    private static Appended positionOf(Recorded<?> event) {
+        return new Appended(
+                event.stream(),
+                event.version(),
+                event.partition(),
+                event.sequence(),
+                List.of(event.id()));
+    }
+
+    /** Returns the events in other streams that a reader must wait for, besides the position. */
+    static List<Appended> otherReadsOf(Positioned result) {
+        return result instanceof CommandHandler.Outcome<?, ?> outcome
+                        && outcome.events() instanceof OutcomeEvents<?> stored
+                ? stored.otherReads
+                : List.of();
     }
 
     /** Returns the position of an outcome; empty if its stream has no events. */

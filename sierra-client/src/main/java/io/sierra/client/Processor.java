@@ -20,6 +20,7 @@ import io.sierra.client.internal.projection.SqlCheckpointStore;
 import io.sierra.client.internal.projection.StreamCheckpointStore;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
+import io.sierra.client.internal.sql.SqlDatabase;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionTask;
 import io.sierra.protocol.internal.StreamPrefixes;
@@ -60,6 +61,7 @@ public final class Processor<E> {
     private boolean isInTimeOrder;
     private boolean startsFromNow;
     private boolean failsOnExpired;
+    private boolean requiresTables;
     private int shareCount = 1;
     private PartitionAssignor assignor;
     private @Nullable DataSource leases;
@@ -124,6 +126,7 @@ public final class Processor<E> {
         isInTimeOrder = other.isInTimeOrder;
         startsFromNow = other.startsFromNow;
         failsOnExpired = other.failsOnExpired;
+        requiresTables = other.requiresTables;
         shareCount = other.shareCount;
         assignor = other.assignor;
         leases = other.leases;
@@ -176,6 +179,15 @@ public final class Processor<E> {
      */
     public Processor<E> failOnExpiredEvents() {
         return with(copy -> copy.failsOnExpired = true);
+    }
+
+    /**
+     * Forbids creating the {@code sierra_*} tables: a start or a rebuild throws an {@link
+     * IllegalStateException} if one is missing. By default, a start after a migration tool has
+     * dropped the tables creates them again, and handles all events a second time.
+     */
+    public Processor<E> requireTables() {
+        return with(copy -> copy.requiresTables = true);
     }
 
     /** Sets how to treat events that an earlier release skipped. The default is to fail. */
@@ -284,12 +296,12 @@ public final class Processor<E> {
     /**
      * Starts a projection that applies each event to a database exactly once: every batch is
      * committed in the same transaction as its checkpoint. Creates the tables {@code
-     * sierra_positions}, {@code sierra_selections} and {@code sierra_parked} if they are missing.
+     * sierra_positions}, {@code sierra_selections} and {@code sierra_parked} if they are missing,
+     * unless {@link #requireTables} forbids that.
      */
     public Subscription intoSql(DataSource database, SqlHandler<E> handler) {
         return intoSql(
-                new SqlCheckpointStore(database, timeLimit, name).prepare(client.pollOf(database)),
-                handler);
+                prepare(new SqlCheckpointStore(database, timeLimit, name), database), handler);
     }
 
     /**
@@ -298,9 +310,12 @@ public final class Processor<E> {
      */
     public Subscription intoSql(Transactions transactions, SqlHandler<E> handler) {
         return intoSql(
-                new SqlCheckpointStore(transactions, timeLimit, name)
-                        .prepare(client.pollOf(transactions)),
+                prepare(new SqlCheckpointStore(transactions, timeLimit, name), transactions),
                 handler);
+    }
+
+    private SqlCheckpointStore prepare(SqlCheckpointStore store, Object database) {
+        return (requiresTables ? store.requiringTables() : store).prepare(client.pollOf(database));
     }
 
     private Subscription intoSql(SqlCheckpointStore store, SqlHandler<E> handler) {
@@ -328,22 +343,25 @@ public final class Processor<E> {
      *     #startFromNow starts from now}
      */
     public void rebuild(DataSource database, SqlCleaner cleaner) {
-        rebuild(new SqlCheckpointStore(database, timeLimit, name), cleaner);
+        rebuild(new SqlCheckpointStore(database, timeLimit, name), database, cleaner);
     }
 
     /** Like {@link #rebuild(DataSource, SqlCleaner)}, but in a framework's transaction. */
     public void rebuild(Transactions transactions, SqlCleaner cleaner) {
-        rebuild(new SqlCheckpointStore(transactions, timeLimit, name), cleaner);
+        rebuild(new SqlCheckpointStore(transactions, timeLimit, name), transactions, cleaner);
     }
 
-    private void rebuild(SqlCheckpointStore store, SqlCleaner cleaner) {
+    private void rebuild(SqlCheckpointStore store, Object database, SqlCleaner cleaner) {
         if (startsFromNow) {
             throw new IllegalStateException(
                     "cannot rebuild %s: it starts from now, but a rebuild replays all events. To replay them, call rebuild on a processor without startFromNow()"
                             .formatted(name));
         }
+        // With new tables, the other processors would replay into read models that are not empty.
+        boolean mayCreateTables = !requiresTables && !client.hasPollOf(database);
         try {
-            new ProjectionReset(store, selection()).run(cleaner::clear);
+            new ProjectionReset(mayCreateTables ? store : store.requiringTables(), selection())
+                    .run(cleaner::clear);
         } catch (Exception e) {
             throw new IllegalStateException("cannot rebuild " + name + ": " + e, e);
         } finally { // a transaction that failed may have committed
@@ -375,9 +393,7 @@ public final class Processor<E> {
      */
     public Subscription forEach(DataSource positions, EventHandler<E> handler) {
         return forEach(
-                new SqlCheckpointStore(positions, timeLimit, name)
-                        .prepare(client.pollOf(positions)),
-                handler);
+                prepare(new SqlCheckpointStore(positions, timeLimit, name), positions), handler);
     }
 
     /**
@@ -447,16 +463,7 @@ public final class Processor<E> {
                                 missed,
                                 startsFromNow,
                                 divergenceAdvice(store, worker)),
-                        leases == null
-                                ? assignor
-                                : new LeasePartitionAssignor(
-                                                leases,
-                                                client.pollOf(leases),
-                                                timeLimit,
-                                                name,
-                                                dispatcher::partitions,
-                                                isInTimeOrder)
-                                        .withTables(),
+                        leases == null ? assignor : leaseAssignor(leases),
                         worker,
                         new ExpiredEvents(
                                 name, failsOnExpired ? ExpiredEventsException::new : null));
@@ -465,6 +472,17 @@ public final class Processor<E> {
                         || !(store instanceof StreamCheckpointStore)
                         || dispatcher.hasConnected();
         return new SubscriptionHandle(processor.begin(canRegister));
+    }
+
+    private PartitionAssignor leaseAssignor(DataSource database) {
+        SqlDatabase table = LeasePartitionAssignor.tableIn(database, timeLimit);
+        return new LeasePartitionAssignor(
+                        requiresTables ? table.requiringTables() : table,
+                        client.pollOf(database),
+                        name,
+                        dispatcher::partitions,
+                        isInTimeOrder)
+                .withTables();
     }
 
     /** Returns how to recover after the store was restored or replaced. */
@@ -482,7 +500,7 @@ public final class Processor<E> {
 
     /** Returns the parked events of a processor that keeps its checkpoints in this database. */
     public ParkedEvents parked(DataSource positions) {
-        return parkedIn(new SqlCheckpointStore(positions, timeLimit, name));
+        return parkedIn(new SqlCheckpointStore(positions, timeLimit, name).assumingTables());
     }
 
     /** Returns the parked events of a processor that keeps its checkpoints in the event store. */

@@ -48,11 +48,21 @@ public abstract class Subscription implements AutoCloseable {
 
     /**
      * Like {@link #awaitPast(Appended, Duration)}, for the outcome of a command. If the command
-     * stored nothing, waits for the last event of its stream at that time.
+     * stored nothing, waits for the last event of its stream at that time, and of each other stream
+     * that a {@link Boundary} has read for the decision.
      */
     public boolean awaitPast(Positioned outcome, Duration timeout) {
-        return outcome.position().map(last -> awaitPast(last, timeout)).orElse(true);
+        long start = System.nanoTime();
+        if (!outcome.position().map(last -> awaitPast(last, timeout)).orElse(true)) {
+            return false;
+        }
+        return OutcomeEvents.otherReadsOf(outcome).stream()
+                .filter(read -> canPass(read.stream()))
+                .allMatch(read -> awaitPast(read, timeout.minusNanos(System.nanoTime() - start)));
     }
+
+    /** Returns false if this subscription follows one other stream. */
+    abstract boolean canPass(String stream);
 
     /**
      * Returns true once the instances of a {@link Processor} have handled or parked all events that

@@ -28,6 +28,11 @@ final class SubscriptionHandle extends Subscription {
     }
 
     @Override
+    boolean canPass(String stream) {
+        return task.canPass(stream);
+    }
+
+    @Override
     public boolean hasCaughtUp() {
         return task.hasCaughtUp();
     }

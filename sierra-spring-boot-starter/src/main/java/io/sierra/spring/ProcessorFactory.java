@@ -21,6 +21,7 @@ final class ProcessorFactory {
     private final BeanFactory beans;
     private final TypedBeanFactory typed;
     private final Processing settings;
+    private final boolean requiresTables;
 
     /** A running processor. {@code rebuild} is null unless it has an {@link OnRebuild} method. */
     record StartedProcessor(
@@ -38,10 +39,15 @@ final class ProcessorFactory {
         }
     }
 
-    ProcessorFactory(BeanFactory beans, TypedBeanFactory typed, Processing settings) {
+    ProcessorFactory(
+            BeanFactory beans,
+            TypedBeanFactory typed,
+            Processing settings,
+            boolean requiresTables) {
         this.beans = beans;
         this.typed = typed;
         this.settings = settings;
+        this.requiresTables = requiresTables;
     }
 
     StartedProcessor start(HandlerMethod handler) {
@@ -78,6 +84,9 @@ final class ProcessorFactory {
         Processor.EventHandler<Object> single = event -> handle(handler, List.of(event), registry);
         if (handler.attributes.getBoolean("failOnExpiredEvents")) {
             processor = processor.failOnExpiredEvents();
+        }
+        if (requiresTables) {
+            processor = processor.requireTables();
         }
         if (!handler.isProjection && handler.attributes.getBoolean("startFromNow")) {
             processor = processor.startFromNow();

@@ -27,6 +27,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
@@ -150,10 +151,18 @@ public final class SierraAutoConfiguration {
     Processors sierraProcessors(
             ConfigurableListableBeanFactory beans,
             TypedBeanFactory typed,
-            SierraProperties properties) {
+            SierraProperties properties,
+            Environment environment) {
         var settings = properties.processors();
+        // Not a component of the public record, which applications may construct and deconstruct.
+        boolean requiresTables =
+                Binder.get(environment)
+                        .bind("sierra.processors.require-tables", Boolean.class)
+                        .orElseGet(() -> false);
         return new Processors(
-                beans, new ProcessorFactory(beans, typed, settings), settings.enabled());
+                beans,
+                new ProcessorFactory(beans, typed, settings, requiresTables),
+                settings.enabled());
     }
 
     @Bean

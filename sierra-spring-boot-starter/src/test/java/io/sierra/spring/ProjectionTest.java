@@ -79,6 +79,17 @@ class ProjectionTest extends AbstractStarterTest {
                 });
     }
 
+    @Test
+    void requireTables_failsStartup_untilTheTablesExist() {
+        ApplicationContextRunner lenient = withJdbc.withBean(JoiningProjection.class);
+        ApplicationContextRunner strict =
+                lenient.withPropertyValues("sierra.processors.require-tables=true");
+        strict.run(context ->
+                assertThat(context).getFailure().hasStackTraceContaining("migration tool"));
+        lenient.run(context -> assertThat(context).hasNotFailed());
+        strict.run(context -> awaitPast(context, "joining", append("a", new Placed("c", 1))));
+    }
+
     @Entity(name = "sales")
     static class Sale {
         @Id String stream = "";

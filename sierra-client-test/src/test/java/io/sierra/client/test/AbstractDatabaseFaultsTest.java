@@ -3,6 +3,7 @@ package io.sierra.client.test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.sierra.client.Appended;
@@ -39,6 +40,8 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Checks that a projection applies each event exactly once despite database and handler faults. */
@@ -313,6 +316,9 @@ abstract class AbstractDatabaseFaultsTest {
     @Test
     void abandonedTransaction_isEndedByTheDatabase() throws Exception {
         assumeTrue(!kind.equals("H2"), "not applicable to " + kind);
+        if (database instanceof PGSimpleDataSource postgres) { // the default of Amazon RDS
+            postgres.setOptions("-c idle_in_transaction_session_timeout=1d");
+        }
         CountDownLatch isLost = new CountDownLatch(1);
         CountDownLatch isBack = new CountDownLatch(1);
         Processor<OrderFixture.Event> limited = customers.timeLimit(Duration.ofSeconds(2));
@@ -562,6 +568,138 @@ abstract class AbstractDatabaseFaultsTest {
             awaitPast(running, place(1));
         }
         assertCounted(1);
+    }
+
+    /**
+     * Creates a schema with the table {@code visits}, and returns the statement that selects it.
+     */
+    private String createTenant() throws SQLException {
+        boolean isMySql = kind.equals("MariaDB") || kind.equals("MySQL");
+        TestDatabases.run(database, "DROP SCHEMA IF EXISTS tenant" + (isMySql ? "" : " CASCADE"));
+        TestDatabases.run(database, "CREATE SCHEMA tenant");
+        TestDatabases.run(database, "CREATE TABLE tenant.visits (events INT)");
+        return isMySql
+                ? "USE tenant"
+                : kind.equals("H2") ? "SET SCHEMA tenant" : "SET search_path = tenant";
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SET, false", "SET, true", "SET LOCAL, true"})
+    void handlerAndCleanerThatChangeTheSchema_keepTheirCheckpoints(String set, boolean hasTables)
+            throws SQLException {
+        assumeTrue(set.equals("SET") || kind.equals("PostgreSQL"), "not applicable to " + kind);
+        String change = createTenant().replace("SET", set);
+        Queue<Connection> free = new ConcurrentLinkedQueue<>();
+        DataSource pool = FaultyDatabase.pool(database, free);
+        if (hasTables) {
+            DataSource tenant = FaultyDatabase.initialized(database, change.replace(set, "SET"));
+            customers.rebuild(tenant, _ -> {});
+        }
+        AtomicBoolean hasFailed = new AtomicBoolean();
+        Subscription running =
+                intoSql(
+                        customers,
+                        pool,
+                        (transaction, events) -> {
+                            update(transaction, change);
+                            update(transaction, "INSERT INTO visits VALUES (?)", events.size());
+                            if (!hasFailed.getAndSet(true)) {
+                                throw new IllegalStateException("the first call fails");
+                            }
+                        });
+        try (running) {
+            awaitPast(running, place(2));
+            customers.rebuild(
+                    pool,
+                    transaction -> {
+                        update(transaction, change);
+                        update(transaction, "DELETE FROM visits");
+                    });
+            awaitPast(running, place(2));
+        }
+        running.join();
+        assertThat(number("SELECT SUM(events) FROM tenant.visits")).isEqualTo(4 * CUSTOMERS);
+        assertThat(number("SELECT SUM(next_sequence) FROM sierra_positions"))
+                .isEqualTo(4 * CUSTOMERS);
+        assertThat(free).isNotEmpty();
+        for (Connection returned : free) {
+            try (returned) {
+                assertThat(number(returned, "SELECT COUNT(*) FROM customers")).isZero();
+            }
+        }
+    }
+
+    /** JPA writes its changes during the commit. */
+    @Test
+    void searchPathOfHandler_lastsUntilCommit() throws SQLException {
+        assumeTrue(kind.equals("PostgreSQL"), "not applicable to " + kind);
+        String change = createTenant() + ", public";
+        TestDatabases.run(database, "CREATE TABLE tenant.customers (LIKE customers)");
+        try (Subscription running =
+                intoSql(
+                        customers,
+                        database,
+                        (transaction, events) -> {
+                            update(transaction, change);
+                            count(transaction, events);
+                        })) {
+            awaitPast(running, place(1));
+        }
+        assertThat(number("SELECT SUM(orders) FROM tenant.customers")).isEqualTo(CUSTOMERS);
+    }
+
+    @Test
+    void droppedTables_areNotCreatedAgain_whileTheProcessorRuns() throws SQLException {
+        try (Subscription running = intoSql(customers, database, this::count)) {
+            awaitPast(running, place(1));
+            TestDatabases.run(database, "ALTER TABLE sierra_positions RENAME TO saved_positions");
+            TestDatabases.run(database, "ALTER TABLE sierra_parked RENAME TO saved_parked");
+            List<Appended> later = place(1);
+
+            assertThat(customers.parked(database).list()).isEmpty();
+            assertThatThrownBy(() -> number("SELECT COUNT(*) FROM sierra_positions"))
+                    .isInstanceOf(SQLException.class);
+            ProcessorTest.await(() -> running.state().reason().contains("migration tool"));
+
+            TestDatabases.run(database, "ALTER TABLE saved_positions RENAME TO sierra_positions");
+            TestDatabases.run(database, "ALTER TABLE saved_parked RENAME TO sierra_parked");
+            awaitPast(running, later);
+        }
+        assertCounted(2);
+    }
+
+    @Test
+    void rebuild_doesNotCreateTheDroppedTablesOfOtherProcessors() throws SQLException {
+        try (var _ = orders.processor("other", 1).intoSql(database, (_, _) -> {})) {
+            TestDatabases.run(database, "DROP TABLE sierra_positions");
+
+            assertThatThrownBy(() -> customers.rebuild(database, _ -> fail("must not clear")))
+                    .hasMessageContaining("migration tool");
+        }
+    }
+
+    @Test
+    void requireTables_rejectsStartAndRebuild_ifATableIsMissing() throws SQLException {
+        Processor<OrderFixture.Event> strict = customers.requireTables();
+        assertThatThrownBy(() -> strict.rebuild(database, _ -> fail("must not clear")))
+                .hasMessageContaining("table sierra_positions is missing");
+        IllegalStateException refused =
+                assertThrows(
+                        IllegalStateException.class, () -> intoSql(strict, database, this::count));
+        assertThat(refused).hasMessageContaining("migration tool");
+        for (String statement : String.valueOf(refused.getMessage()).split("[:;] ", -1)) {
+            if (statement.startsWith("CREATE")) {
+                TestDatabases.run(database, statement);
+            }
+        }
+        try (Subscription running = intoSql(strict, database, this::count)) {
+            awaitPast(running, place(1));
+        }
+        assertCounted(1);
+
+        TestDatabases.run(database, "DROP TABLE sierra_leases");
+        assertThatThrownBy(() -> intoSql(strict.shareBy(database), database, this::count))
+                .hasMessageContaining("table sierra_leases is missing");
     }
 
     @Test

@@ -88,6 +88,21 @@ class ClientConnectionsTest {
     }
 
     @Test
+    void processor_logsAStartFromTheFirstEvent_butNotARestart() {
+        try (SierraClient client = builder().timeout(TIMEOUT).connect()) {
+            var orders = client.store(OrderFixture.TYPES);
+            for (int start = 0; start < 2; start++) {
+                var paid = orders.append("a", ExpectedVersion.any(), new OrderFixture.Paid("p"));
+                var running = orders.processor("mails", 1).forEach(_ -> {});
+                assertThat(running.awaitPast(paid, Duration.ofSeconds(30))).isTrue();
+                running.close();
+                running.join();
+            }
+        }
+        assertThat(log).filteredOn(line -> line.contains("starts from the first event")).hasSize(1);
+    }
+
+    @Test
     void reads_selectFields_unlessTheConnectedNodeRejectsThem() {
         try (SierraClient client = builder().timeout(TIMEOUT).connect()) {
             TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);

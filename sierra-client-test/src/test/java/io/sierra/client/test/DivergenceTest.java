@@ -215,6 +215,23 @@ class DivergenceTest {
 
     @ParameterizedTest
     @MethodSource("io.sierra.client.test.TestDatabases#kinds")
+    void awaitPast_isFalse_ifAnotherInstanceStoredTheCheckpointBeforeTheRestore(String kind)
+            throws Exception {
+        DataSource database = TestDatabases.open(kind);
+        Appended backup = place(1);
+        Appended lost = place(3);
+        stopAfter(project(database), lost);
+        Subscription withoutPartitions = totals.share(999, 1000).intoSql(database, (_, _) -> {});
+        awaitPast(withoutPartitions, lost);
+
+        restore(backup, 0);
+
+        assertThat(withoutPartitions.awaitPast(place(1), TIMEOUT)).isFalse();
+        assertThat(withoutPartitions.awaitPast(place(2), TIMEOUT)).isFalse();
+    }
+
+    @ParameterizedTest
+    @MethodSource("io.sierra.client.test.TestDatabases#kinds")
     void projection_stops_afterStoreHasGrownPastItsCheckpoint(String kind) throws Exception {
         DataSource database = TestDatabases.open(kind);
         Appended backup = place(2);

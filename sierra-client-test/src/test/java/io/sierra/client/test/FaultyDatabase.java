@@ -6,6 +6,7 @@ import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Queue;
 import java.util.Random;
 import javax.sql.DataSource;
@@ -47,6 +48,20 @@ final class FaultyDatabase {
                 (_, open) -> {
                     Connection connection = (Connection) open.run();
                     connection.setTransactionIsolation(level);
+                    return connection;
+                });
+    }
+
+    /** Returns a data source that runs a statement on each new connection. */
+    static DataSource initialized(DataSource database, String sql) {
+        return proxy(
+                DataSource.class,
+                database,
+                (_, open) -> {
+                    Connection connection = (Connection) open.run();
+                    try (Statement statement = connection.createStatement()) {
+                        statement.execute(sql);
+                    }
                     return connection;
                 });
     }

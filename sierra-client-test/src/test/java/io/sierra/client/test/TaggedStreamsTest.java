@@ -19,12 +19,14 @@ import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealServer;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -93,6 +95,29 @@ class TaggedStreamsTest {
                 .withMessageContaining("between the braces");
         assertThatThrownBy(() -> orders.readPartition(client.partitions()).stream().count())
                 .isInstanceOf(RefusedException.class);
+    }
+
+    @Test
+    void awaitPast_afterDecisionWithoutEvents_waitsForTheStreamsThatItRead() {
+        orders.append("{客户}:read", ANY, PAID);
+        var outcome =
+                orders.within("客户")
+                        .decide(
+                                OrderFixture.RULES,
+                                List.of("{客户}:read", "{客户}:written"),
+                                new OrderFixture.Place("c", BigDecimal.TEN),
+                                "{客户}:written");
+        assertThat(outcome.position()).isEmpty();
+        CompletableFuture<Void> resume = new CompletableFuture<>();
+        try (Subscription busy = orders.follow().start(_ -> resume.join());
+                Subscription single = orders.follow().stream("{客户}:written", 0).start(_ -> {})) {
+            boolean isPastEarly = busy.awaitPast(outcome, Duration.ZERO);
+            resume.complete(null);
+
+            assertThat(isPastEarly).isFalse();
+            assertThat(busy.awaitPast(outcome, TIMEOUT)).isTrue();
+            assertThat(single.awaitPast(outcome, TIMEOUT)).isTrue();
+        }
     }
 
     @Test

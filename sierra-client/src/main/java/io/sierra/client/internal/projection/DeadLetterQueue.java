@@ -1,32 +1,38 @@
 package io.sierra.client.internal.projection;
 
 import io.sierra.client.ParkedEvents.Entry;
+import io.sierra.client.internal.sql.MissingTableException;
 import java.util.List;
+import java.util.Optional;
 
 /** Lists and retries the parked events in a checkpoint store. */
 public record DeadLetterQueue(CheckpointStore store) {
     public List<Entry> list() {
-        return transact(CheckpointStore.Operations::parked);
+        return transact(CheckpointStore.Operations::parked).orElse(List.of());
     }
 
     public void retry(String stream, boolean skipFirst) {
-        transact(changes -> {
-            for (Entry entry : changes.parked()) {
-                if (entry.stream().equals(stream)) {
-                    if (skipFirst) {
-                        var unused = changes.remove(entry);
+        var unusedResult =
+                transact(changes -> {
+                    for (Entry entry : changes.parked()) {
+                        if (entry.stream().equals(stream)) {
+                            if (skipFirst) {
+                                var unused = changes.remove(entry);
+                            }
+                            changes.retryFirstOf(entry.partition(), stream);
+                            break;
+                        }
                     }
-                    changes.retryFirstOf(entry.partition(), stream);
-                    break;
-                }
-            }
-            return true;
-        });
+                    return true;
+                });
     }
 
-    private <T> T transact(CheckpointStore.Transaction<T> transaction) {
+    /** Returns an empty result if the tables do not exist, as before a first start. */
+    private <T> Optional<T> transact(CheckpointStore.Transaction<T> transaction) {
         try {
-            return store.transact(transaction);
+            return Optional.of(store.transact(transaction));
+        } catch (MissingTableException e) {
+            return Optional.empty();
         } catch (Exception e) {
             throw new IllegalStateException("cannot access the parked events: " + e, e);
         }

@@ -6,6 +6,7 @@ import io.sierra.client.internal.history.AnchoredCheckpoint;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /** Determines, for one call of {@code awaitPast}, whether any instance has handled an append. */
@@ -17,7 +18,10 @@ final class EventWait {
     }
 
     private final ProcessorWorker<?> worker;
+    private final TimedReader reader;
     private final Appended appended;
+    private final long timeoutNanos;
+    private final long startNanos = System.nanoTime();
     private AnchoredCheckpoint checkpoint = AnchoredCheckpoint.START;
 
     /**
@@ -25,9 +29,20 @@ final class EventWait {
      */
     private long selected = -1;
 
-    EventWait(ProcessorWorker<?> worker, Appended appended) {
+    EventWait(ProcessorWorker<?> worker, TimedReader reader, Appended appended, long timeoutNanos) {
         this.worker = worker;
+        this.reader = reader;
         this.appended = appended;
+        this.timeoutNanos = timeoutNanos;
+    }
+
+    /** Returns the time until the timeout, which is negative afterwards. */
+    long leftNanos() {
+        return timeoutNanos - (System.nanoTime() - startNanos);
+    }
+
+    private <T> T read(Callable<T> read) throws Exception {
+        return reader.read(read, leftNanos());
     }
 
     /**
@@ -39,7 +54,10 @@ final class EventWait {
         int partition = appended.partition();
         long end = appended.lastSequence() + 1;
         try {
-            checkpoint = queue == null ? worker.checkpoint(partition) : queue.handledCheckpoint();
+            checkpoint =
+                    queue == null
+                            ? read(() -> worker.checkpoint(partition))
+                            : queue.handledCheckpoint();
             long position = checkpoint.position();
             if (queue == null && position > selected) {
                 selected = worker.firstSelected(partition, position, end, selections);
@@ -51,7 +69,8 @@ final class EventWait {
             selected = -1;
             Result result = Result.HANDLED;
             for (String stream : possiblyParkedStreams(queue)) {
-                ParkedEvents.Entry first = worker.firstParked(partition, stream).orElse(null);
+                ParkedEvents.Entry first =
+                        read(() -> worker.firstParked(partition, stream)).orElse(null);
                 if (first != null && first.sequence() < end) {
                     if (first.reason() != null) {
                         return Result.PARKED;
@@ -60,6 +79,9 @@ final class EventWait {
                 }
             }
             return result;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return Result.WAITING;
         } catch (Exception e) {
             return Result.WAITING; // the database or the store is unavailable
         }
@@ -75,7 +97,7 @@ final class EventWait {
         }
         if (appended.ids().size() > 1 && (known == null || !known.isEmpty())) {
             Set<UUID> ids = Set.copyOf(appended.ids());
-            worker.parked().stream()
+            read(worker::parked).stream()
                     .filter(entry -> ids.contains(entry.id()))
                     .forEach(entry -> streams.add(entry.stream()));
         }

@@ -67,15 +67,30 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
             String processor,
             IntSupplier partitions,
             boolean isUndivided) {
+        this(tableIn(database, timeLimit), poll, processor, partitions, isUndivided);
+    }
+
+    /** Creates an instance for a result of {@link #tableIn}. */
+    public LeasePartitionAssignor(
+            SqlDatabase database,
+            SharedPoll poll,
+            String processor,
+            IntSupplier partitions,
+            boolean isUndivided) {
         this.isUndivided = isUndivided;
         String id = UUID.randomUUID().toString().substring(1) + CURRENT_CLIENT;
         this.instance = isUndivided ? "!" + id.substring(1) : id;
         this.instances = List.of(instance);
-        this.database = new SqlDatabase(database, timeLimit, SqlDatabase.Table.SIERRA_LEASES);
+        this.database = database;
         this.regular = new LeaseGroup(processor, poll);
         this.standby = new LeaseGroup(processor + "~", poll);
         this.joined = regular;
         this.partitions = partitions;
+    }
+
+    /** Returns the access to the lease table. */
+    public static SqlDatabase tableIn(DataSource database, Duration timeLimit) {
+        return new SqlDatabase(database, timeLimit, SqlDatabase.Table.SIERRA_LEASES);
     }
 
     public LeasePartitionAssignor withTables() {

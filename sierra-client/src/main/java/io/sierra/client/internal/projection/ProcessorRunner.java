@@ -62,6 +62,7 @@ public final class ProcessorRunner extends SubscriptionTask {
     private final ProcessorWorker<?> worker;
     private final ExpiredEvents expired;
     private final PositionVerifier verifier;
+    private final TimedReader reader;
     private final Thread thread;
     private final ProgressMonitor progress;
     private final QueueBudget memory = new QueueBudget();
@@ -169,6 +170,7 @@ public final class ProcessorRunner extends SubscriptionTask {
             worker.requireEveryEvent();
         }
         this.verifier = new PositionVerifier(registration.history);
+        this.reader = new TimedReader(worker.executor.name);
         this.progress =
                 new ProgressMonitor(
                         partitions, worker::successes, () -> view.ticks(), this::latestEnds);
@@ -663,14 +665,13 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     @Override
     public boolean awaitPast(Appended appended, Duration timeout) {
-        long start = System.nanoTime();
-        EventWait wait = new EventWait(worker, appended);
+        EventWait wait = new EventWait(worker, reader, appended, timeout.toNanos());
         while (true) {
             EventWait.Result result =
                     isAllowed()
                             ? wait.check(partitions.get(appended.partition()), view.selections())
                             : EventWait.Result.WAITING;
-            long leftNanos = timeout.toNanos() - (System.nanoTime() - start);
+            long leftNanos = wait.leftNanos();
             if (result != EventWait.Result.WAITING) {
                 return result == EventWait.Result.HANDLED
                         && verifier.isInStore(appended.partition(), wait.checkpoint(), leftNanos);

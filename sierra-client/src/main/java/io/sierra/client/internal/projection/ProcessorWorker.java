@@ -199,6 +199,12 @@ public abstract class ProcessorWorker<E> {
                 }
             }
             Map<Integer, Long> positions = changes.positions();
+            if (positions.isEmpty()) {
+                LOG.log(
+                        Level.INFO,
+                        "{0} has no checkpoints and starts from the first event",
+                        executor.name);
+            }
             for (int partition : partitions) {
                 Long position = positions.get(partition);
                 if (position == null) {

@@ -49,7 +49,7 @@ public record ProjectionReset(SqlCheckpointStore store, HandledEvents selection)
         changes.removeAllParked();
         changes.setNote(StartPositions.NOTE, "");
         changes.setNote(NOTE, next.revision());
-        cleaner.clear(changes.connection());
+        changes.schema().call(() -> cleaner.clear(changes.connection()));
         // TRUNCATE commits in MySQL and H2, after which instances may have written rows too early.
         if (!changes.lockSelections().equals(next) || changes.rewind()) {
             throw new SQLException(

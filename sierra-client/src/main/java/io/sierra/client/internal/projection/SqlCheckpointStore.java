@@ -6,6 +6,7 @@ import io.sierra.client.Transaction;
 import io.sierra.client.Transactions;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
+import io.sierra.client.internal.sql.SchemaGuard;
 import io.sierra.client.internal.sql.SharedPoll;
 import io.sierra.client.internal.sql.SqlDatabase;
 import io.sierra.client.internal.sql.SqlDatabase.Table;
@@ -49,15 +50,29 @@ public final class SqlCheckpointStore implements CheckpointStore {
     private SqlCheckpointStore(SqlDatabase database, String processor, SharedPoll poll) {
         this.database = database;
         this.processor = processor;
-        this.summaries =
-                poll.member(
-                        database,
-                        connection ->
-                                Summary.of(
-                                        new SqlOperations(
-                                                connection,
-                                                database.dialect(connection),
-                                                processor)));
+        this.summaries = poll.member(database, this::summarize);
+    }
+
+    private Summary summarize(Connection connection) throws Exception {
+        // Fails on a demoted primary, whose outdated rows an idle processor would keep reading.
+        SqlDatabase.update(connection, "UPDATE sierra_positions SET next_sequence = 0 WHERE 1 = 0");
+        return Summary.of(operations(connection));
+    }
+
+    private SqlOperations operations(Connection connection) throws SQLException {
+        SqlDialect dialect = database.dialect(connection);
+        return new SqlOperations(
+                connection, dialect, new SchemaGuard(connection, dialect), processor);
+    }
+
+    /** See {@link SqlDatabase#requiringTables}. */
+    public SqlCheckpointStore requiringTables() {
+        return new SqlCheckpointStore(database.requiringTables(), processor, new SharedPoll());
+    }
+
+    /** See {@link SqlDatabase#assumingTables}. */
+    public SqlCheckpointStore assumingTables() {
+        return new SqlCheckpointStore(database.assumingTables(), processor, new SharedPoll());
     }
 
     /** Creates missing tables, and returns a store that takes part in the shared poll. */
@@ -101,14 +116,17 @@ public final class SqlCheckpointStore implements CheckpointStore {
         return database.transact(
                 isolation,
                 limit,
-                connection ->
-                        transaction.run(
-                                new SqlOperations(
-                                        connection, database.dialect(connection), processor)));
+                connection -> {
+                    SqlOperations changes = operations(connection);
+                    T result = transaction.run(changes);
+                    changes.schema().beforeCommit();
+                    return result;
+                });
     }
 
     /** Accesses the processor's tables within one transaction. */
-    record SqlOperations(Connection connection, SqlDialect dialect, String processor)
+    record SqlOperations(
+            Connection connection, SqlDialect dialect, SchemaGuard schema, String processor)
             implements Operations {
         /**
          * Calls a handler.
@@ -119,13 +137,13 @@ public final class SqlCheckpointStore implements CheckpointStore {
          */
         <E> void call(Handler<E> handler, List<Recorded<E>> events) throws Exception {
             if (dialect.hasNoImplicitTransactionEnd()) {
-                handler.handle(connection, events);
+                schema.call(() -> handler.handle(connection, events));
                 return;
             }
             // Detect a rollback with a marker row, because CREATE TABLE would release a savepoint.
             String mark = "transaction " + UUID.randomUUID();
             insertSelections(mark);
-            handler.handle(connection, events);
+            schema.call(() -> handler.handle(connection, events));
             if (SqlDatabase.update(
                             connection, "DELETE FROM sierra_selections WHERE processor = ?", mark)
                     == 0) {

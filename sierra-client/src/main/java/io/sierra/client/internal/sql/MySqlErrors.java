@@ -17,6 +17,12 @@ final class MySqlErrors {
         };
     }
 
+    /** Returns true if the server has rejected a write because the server is read-only. */
+    static boolean isReadOnly(SQLException failure) {
+        int code = failure.getErrorCode();
+        return "HY000".equals(failure.getSQLState()) && (code == 1290 || code == 1836);
+    }
+
     private static boolean isSyntaxDataError(int code) {
         return switch (code) {
             case 1118, 1162 -> true; // row or string too large

@@ -50,9 +50,14 @@ public final class SqlDatabase {
     /** PostgreSQL's SQLSTATE for a change of the isolation level after the first query. */
     private static final List<String> ALREADY_ACTIVE = List.of("25001");
 
+    /** The SQLSTATE for a write on a read-only connection, such as one to a demoted primary. */
+    private static final List<String> READ_ONLY = List.of("25006");
+
     private final Transactions transactions;
     private final Duration timeLimit;
     private final List<Table> tables;
+
+    private final boolean createsTables;
 
     /** True if a framework aborts transactions on timeout, with its own exception type. */
     private final boolean abortsOnTimeout;
@@ -71,23 +76,47 @@ public final class SqlDatabase {
 
     /** Creates an instance that runs plain JDBC transactions. */
     public SqlDatabase(DataSource source, Duration timeLimit, Table... tables) {
-        this(new JdbcTransactions(source), /* abortsOnTimeout= */ false, timeLimit, tables);
+        this(
+                new JdbcTransactions(source),
+                /* abortsOnTimeout= */ false,
+                timeLimit,
+                List.of(tables),
+                /* createsTables= */ true);
     }
 
     /** Creates an instance whose transactions are managed by a framework. */
     public SqlDatabase(Transactions transactions, Duration timeLimit, Table... tables) {
-        this(transactions, /* abortsOnTimeout= */ true, timeLimit, tables);
+        this(
+                transactions,
+                /* abortsOnTimeout= */ true,
+                timeLimit,
+                List.of(tables),
+                /* createsTables= */ true);
     }
 
     private SqlDatabase(
             Transactions transactions,
             boolean abortsOnTimeout,
             Duration timeLimit,
-            Table... tables) {
+            List<Table> tables,
+            boolean createsTables) {
         this.transactions = transactions;
         this.abortsOnTimeout = abortsOnTimeout;
         this.timeLimit = timeLimit;
-        this.tables = List.of(tables);
+        this.tables = tables;
+        this.createsTables = createsTables;
+    }
+
+    /** Returns an instance that fails if a table is missing, instead of creating the table. */
+    public SqlDatabase requiringTables() {
+        return new SqlDatabase(
+                transactions, abortsOnTimeout, timeLimit, tables, /* createsTables= */ false);
+    }
+
+    /** Returns an instance that neither checks nor creates tables before its first transaction. */
+    public SqlDatabase assumingTables() {
+        return new SqlDatabase(
+                transactions, abortsOnTimeout, timeLimit, List.of(), /* createsTables= */ false);
     }
 
     /** The client's tables. All releases of an application share them, so their schema is fixed. */
@@ -135,7 +164,7 @@ public final class SqlDatabase {
      * Creates missing tables. If the database is unavailable, the first transaction does so
      * instead.
      *
-     * @throws IllegalStateException if the tables can never be created
+     * @throws IllegalStateException if a table is missing and cannot or must not be created
      */
     public void prepare() {
         try {
@@ -158,7 +187,11 @@ public final class SqlDatabase {
     public <T> T transact(int isolation, AdaptiveTimeout limit, Transaction<T> transaction)
             throws Exception {
         createTables();
-        return run(isolation, limit, transaction);
+        try {
+            return run(isolation, limit, transaction);
+        } catch (SQLException e) {
+            throw MissingTableException.explain(e);
+        }
     }
 
     public AdaptiveTimeout newLimit() {
@@ -235,14 +268,20 @@ public final class SqlDatabase {
             if (timeout == 0 || timeout > limitMillis) {
                 connection.setNetworkTimeout(Runnable::run, limitMillis);
             }
+            Runnable release = () -> resetTimeouts(connection, timeout);
             try {
                 if (isolation != Transactions.DEFAULT_ISOLATION) {
                     requireIsolation(connection, isolation);
                 }
                 dialect(connection).setIdleTimeout(connection, limitMillis);
                 return transaction.run(connection);
+            } catch (Exception e) {
+                if (isReadOnly(e)) {
+                    release = () -> discard(connection);
+                }
+                throw e;
             } finally {
-                afterEnd.execute(() -> resetTimeouts(connection, timeout));
+                afterEnd.execute(release);
             }
         }
 
@@ -306,6 +345,18 @@ public final class SqlDatabase {
         }
     }
 
+    /** Closes the physical connection, which a pool would otherwise consider healthy and reuse. */
+    private static void discard(Connection connection) {
+        try {
+            connection.abort(Runnable::run);
+        } catch (SQLException e) {
+            LOG.log(
+                    Level.DEBUG,
+                    "failed to close a read-only database connection: {0}",
+                    e.toString());
+        }
+    }
+
     public SqlDialect dialect(Connection connection) throws SQLException {
         SqlDialect known = findings.get().dialect();
         if (known == null) {
@@ -351,9 +402,18 @@ public final class SqlDatabase {
         if (!findings.get().hasTables()) {
             for (Table table : tables) {
                 SQLException missing = tryToRead(table);
-                if (missing != null) {
-                    create(table, missing);
+                if (missing == null) {
+                    continue;
                 }
+                if (!createsTables) {
+                    throw new IllegalStateException(
+                            "%s. For a first start, run these statements, filling in the user name: %s"
+                                    .formatted(
+                                            MissingTableException.explain(missing).getMessage(),
+                                            setupStatements()),
+                            missing);
+                }
+                create(table, missing);
             }
             findings.updateAndGet(old -> new Findings(old.dialect(), true, old.hasEarlyQuery()));
         }
@@ -414,6 +474,7 @@ public final class SqlDatabase {
             if (cause instanceof SQLException sql && sql.getSQLState() != null) {
                 return hasState(sql, TRANSIENT)
                         || (hasState(sql, MISSING) && !DataErrors.includes(sql))
+                        || MySqlErrors.isReadOnly(sql)
                         || sql.getErrorCode() == LOCK_WAIT_TIMEOUT
                         || sql.getErrorCode() == RECORD_CHANGED;
             }
@@ -444,6 +505,13 @@ public final class SqlDatabase {
             }
         }
         return false;
+    }
+
+    private static boolean isReadOnly(Throwable failure) {
+        return CauseChain.of(failure).stream()
+                .anyMatch(cause ->
+                        cause instanceof SQLException sql
+                                && (hasState(sql, READ_ONLY) || MySqlErrors.isReadOnly(sql)));
     }
 
     private static boolean hasState(SQLException failure, List<String> prefixes) {

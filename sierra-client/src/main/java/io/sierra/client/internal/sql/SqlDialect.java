@@ -28,6 +28,21 @@ public enum SqlDialect {
         public boolean hasNoImplicitTransactionEnd() {
             return true;
         }
+
+        @Override
+        boolean hasTransactionalSchema() {
+            return true;
+        }
+
+        @Override
+        String schema(Connection connection) throws SQLException {
+            return queryText(connection, "SHOW search_path");
+        }
+
+        @Override
+        void setSchema(Connection connection, String schema) throws SQLException {
+            setSearchPath(connection, schema, /* isLocal= */ false);
+        }
     },
     /** MySQL and MariaDB. The binary collation compares names exactly, including case. */
     MYSQL(" ENGINE = InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin") {
@@ -47,6 +62,16 @@ public enum SqlDialect {
         @Override
         public String latestReadSuffix() {
             return " LOCK IN SHARE MODE";
+        }
+
+        @Override
+        String schema(Connection connection) throws SQLException {
+            return queryText(connection, "SELECT DATABASE()");
+        }
+
+        @Override
+        void setSchema(Connection connection, String schema) throws SQLException {
+            execute(connection, "USE `" + schema.replace("`", "``") + "`");
         }
     },
     H2("");
@@ -101,6 +126,37 @@ public enum SqlDialect {
     /** Returns true if neither {@code CREATE TABLE} nor a deadlock silently ends a transaction. */
     public boolean hasNoImplicitTransactionEnd() {
         return false;
+    }
+
+    /** Returns the setting that resolves unqualified table names. */
+    String schema(Connection connection) throws SQLException {
+        return connection.getSchema();
+    }
+
+    /** Restores a result of {@link #schema} for the session. */
+    void setSchema(Connection connection, String schema) throws SQLException {
+        connection.setSchema(schema);
+    }
+
+    /** Returns true if a rollback also reverts a change of the {@link #schema}. */
+    boolean hasTransactionalSchema() {
+        return false;
+    }
+
+    /** Sets PostgreSQL's search path for the session, or only until the transaction ends. */
+    static void setSearchPath(Connection connection, String path, boolean isLocal)
+            throws SQLException {
+        var unused =
+                SqlDatabase.query(
+                        connection,
+                        row -> true,
+                        "SELECT pg_catalog.set_config('search_path', ?, ?)",
+                        path,
+                        isLocal);
+    }
+
+    private static String queryText(Connection connection, String sql) throws SQLException {
+        return SqlDatabase.query(connection, row -> row.getString(1), sql).get(0);
     }
 
     private static void execute(Connection connection, String sql) throws SQLException {

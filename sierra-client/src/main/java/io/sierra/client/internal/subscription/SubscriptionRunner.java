@@ -167,6 +167,11 @@ public final class SubscriptionRunner extends SubscriptionTask {
     }
 
     @Override
+    public boolean canPass(String stream) {
+        return cursor.scope.stream() == null || stream.equals(cursor.scope.stream());
+    }
+
+    @Override
     public void join() {
         join(end);
     }

@@ -32,6 +32,10 @@ public abstract class SubscriptionTask implements AutoCloseable {
 
     public abstract boolean awaitPast(Appended appended, Duration timeout);
 
+    public boolean canPass(String stream) {
+        return true;
+    }
+
     public boolean hasCaughtUp() {
         throw new UnsupportedOperationException(
                 "hasCaughtUp is available only for processors: call it on the result of a"

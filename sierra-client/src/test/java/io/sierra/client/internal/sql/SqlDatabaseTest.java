@@ -127,6 +127,12 @@ class SqlDatabaseTest {
     }
 
     @Test
+    void readOnlyMySqlServer_isTransient() {
+        assertThat(SqlDatabase.isTransient(new SQLException("read-only", "HY000", 1290))).isTrue();
+        assertThat(SqlDatabase.isTransient(new SQLException("full", "HY000", 1114))).isFalse();
+    }
+
+    @Test
     void recordChangedInMariaDb_isATransientConflict() {
         Exception failure =
                 new IllegalStateException(new SQLException("Record has changed", "HY000", 1020));
