@@ -20,6 +20,7 @@ import io.sierra.client.internal.projection.SqlCheckpointStore;
 import io.sierra.client.internal.projection.StreamCheckpointStore;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
+import io.sierra.client.internal.sql.SharedPoll;
 import io.sierra.client.internal.sql.SqlDatabase;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionTask;
@@ -315,7 +316,21 @@ public final class Processor<E> {
     }
 
     private SqlCheckpointStore prepare(SqlCheckpointStore store, Object database) {
-        return (requiresTables ? store.requiringTables() : store).prepare(client.pollOf(database));
+        return withTablePolicy(store, database).prepare(client.pollOf(database));
+    }
+
+    /**
+     * Forbids creating tables if the application has asked for that, or if a running processor has
+     * used them. With new tables, that processor would replay into a read model that is not empty.
+     */
+    private SqlCheckpointStore withTablePolicy(SqlCheckpointStore store, Object database) {
+        SharedPoll poll = client.pollOf(database);
+        boolean areInUse =
+                client.context().subscriptions().stream()
+                        .anyMatch(task ->
+                                task instanceof ProcessorRunner running
+                                        && running.usesTablesOf(poll));
+        return requiresTables || areInUse ? store.requiringTables() : store;
     }
 
     private Subscription intoSql(SqlCheckpointStore store, SqlHandler<E> handler) {
@@ -357,11 +372,8 @@ public final class Processor<E> {
                     "cannot rebuild %s: it starts from now, but a rebuild replays all events. To replay them, call rebuild on a processor without startFromNow()"
                             .formatted(name));
         }
-        // With new tables, the other processors would replay into read models that are not empty.
-        boolean mayCreateTables = !requiresTables && !client.hasPollOf(database);
         try {
-            new ProjectionReset(mayCreateTables ? store : store.requiringTables(), selection())
-                    .run(cleaner::clear);
+            new ProjectionReset(withTablePolicy(store, database), selection()).run(cleaner::clear);
         } catch (Exception e) {
             throw new IllegalStateException("cannot rebuild " + name + ": " + e, e);
         } finally { // a transaction that failed may have committed

@@ -308,11 +308,6 @@ public final class SierraClient implements AutoCloseable {
         return polls.computeIfAbsent(database, unused -> new SharedPoll());
     }
 
-    /** Returns true if this client has started a processor on the database. */
-    boolean hasPollOf(Object database) {
-        return polls.containsKey(database);
-    }
-
     ClientContext context() {
         return context;
     }

@@ -61,7 +61,7 @@ public abstract class Subscription implements AutoCloseable {
                 .allMatch(read -> awaitPast(read, timeout.minusNanos(System.nanoTime() - start)));
     }
 
-    /** Returns false if this subscription follows one other stream. */
+    /** Returns false if this subscription follows a single stream other than the given one. */
     abstract boolean canPass(String stream);
 
     /**

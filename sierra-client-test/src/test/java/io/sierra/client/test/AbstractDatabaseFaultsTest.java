@@ -669,13 +669,27 @@ abstract class AbstractDatabaseFaultsTest {
     }
 
     @Test
-    void rebuild_doesNotCreateTheDroppedTablesOfOtherProcessors() throws SQLException {
+    void startAndRebuild_doNotCreateTheDroppedTablesOfARunningProcessor() throws SQLException {
         try (var _ = orders.processor("other", 1).intoSql(database, (_, _) -> {})) {
             TestDatabases.run(database, "DROP TABLE sierra_positions");
 
             assertThatThrownBy(() -> customers.rebuild(database, _ -> fail("must not clear")))
                     .hasMessageContaining("migration tool");
+            assertThatThrownBy(() -> customers.intoSql(database, (_, _) -> {}))
+                    .hasMessageContaining("migration tool");
         }
+    }
+
+    @Test
+    void rebuild_createsDroppedTables_afterTheProcessorsAreClosed() throws SQLException {
+        Subscription closed = customers.intoSql(database, (_, _) -> {});
+        closed.close();
+        closed.join();
+        TestDatabases.run(database, "DROP TABLE sierra_positions");
+
+        customers.rebuild(database, _ -> {});
+
+        assertThat(number("SELECT COUNT(*) FROM sierra_positions")).isZero();
     }
 
     @Test

@@ -251,9 +251,8 @@ class ProcessorTimingTest {
     void leaseThatExpiresBeforeItsFirstRenewal_isAcquiredAgain() throws Exception {
         PartitionAssignor leases =
                 new LeasePartitionAssignor(
-                        database,
+                        LeasePartitionAssignor.tableIn(database, TIMEOUT),
                         new SharedPoll(),
-                        TIMEOUT,
                         "orders-1",
                         () -> 2,
                         /* isUndivided= */ false);

@@ -19,7 +19,13 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -126,6 +132,21 @@ class ConnectionPoolTest {
 
         var readOnly = JdbcClient.create(pool).sql("SHOW transaction_read_only");
         await().atMost(TIMEOUT).until(() -> readOnly.query().singleValue().equals("off"));
+    }
+
+    @Test
+    void awaitPast_ofManyRequests_doesNotStarveTheProjection() throws Exception {
+        Subscription owner = start("JDBC");
+        Subscription other = payments.share(999, 1000).intoSql(pool, handler);
+        List<Callable<Boolean>> requests = new ArrayList<>();
+        for (int i = 0; i < 12; i++) {
+            requests.add(() -> owner.awaitPast(pay(), TIMEOUT));
+            requests.add(() -> other.awaitPast(pay(), TIMEOUT));
+        }
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            assertThat(threads.invokeAll(requests)).allMatch(Future::resultNow);
+        }
+        assertCounted(requests.size());
     }
 
     @Test

@@ -61,17 +61,6 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
     private record Instances(List<String> regular, List<String> standby) {}
 
     public LeasePartitionAssignor(
-            DataSource database,
-            SharedPoll poll,
-            Duration timeLimit,
-            String processor,
-            IntSupplier partitions,
-            boolean isUndivided) {
-        this(tableIn(database, timeLimit), poll, processor, partitions, isUndivided);
-    }
-
-    /** Creates an instance for a result of {@link #tableIn}. */
-    public LeasePartitionAssignor(
             SqlDatabase database,
             SharedPoll poll,
             String processor,
@@ -88,7 +77,7 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
         this.partitions = partitions;
     }
 
-    /** Returns the access to the lease table. */
+    /** Returns the lease table of a database, for the constructor. */
     public static SqlDatabase tableIn(DataSource database, Duration timeLimit) {
         return new SqlDatabase(database, timeLimit, SqlDatabase.Table.SIERRA_LEASES);
     }

@@ -13,6 +13,7 @@ import io.sierra.client.internal.Published;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.history.AnchoredPositions;
 import io.sierra.client.internal.history.PositionVerifier;
+import io.sierra.client.internal.sql.SharedPoll;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionRunner;
@@ -417,6 +418,11 @@ public final class ProcessorRunner extends SubscriptionTask {
     /** Stops trusting the known progress until the checkpoints are reloaded after a reset. */
     public void onReset() {
         resets.incrementAndGet();
+    }
+
+    /** Returns true if this processor is running, and has found its tables in a poll's database. */
+    public boolean usesTablesOf(SharedPoll poll) {
+        return closing.getCount() > 0 && worker.usesTablesOf(poll);
     }
 
     private boolean isSuperseded() {

@@ -8,6 +8,7 @@ import io.sierra.client.internal.CauseChain;
 import io.sierra.client.internal.codec.EventDecoder;
 import io.sierra.client.internal.history.AnchoredCheckpoint;
 import io.sierra.client.internal.request.EventLookup;
+import io.sierra.client.internal.sql.SharedPoll;
 import io.sierra.client.internal.sql.SqlDatabase;
 import io.sierra.client.resp.StoredEvent;
 import java.lang.System.Logger.Level;
@@ -180,6 +181,10 @@ public abstract class ProcessorWorker<E> {
                         .map(ProcessorWorker::describeUnsupported)
                         .findFirst()
                         .orElse("");
+    }
+
+    boolean usesTablesOf(SharedPoll poll) {
+        return store instanceof SqlCheckpointStore sql && sql.usesTablesOf(poll);
     }
 
     /** Opens a queue for each partition at its stored checkpoint. */

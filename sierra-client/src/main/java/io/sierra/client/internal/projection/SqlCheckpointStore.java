@@ -37,6 +37,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
 
     private final SqlDatabase database;
     private final String processor;
+    private final SharedPoll poll;
     private final SharedPoll.Member<Summary> summaries;
 
     public SqlCheckpointStore(DataSource database, Duration timeLimit, String processor) {
@@ -50,6 +51,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
     private SqlCheckpointStore(SqlDatabase database, String processor, SharedPoll poll) {
         this.database = database;
         this.processor = processor;
+        this.poll = poll;
         this.summaries = poll.member(database, this::summarize);
     }
 
@@ -67,18 +69,23 @@ public final class SqlCheckpointStore implements CheckpointStore {
 
     /** See {@link SqlDatabase#requiringTables}. */
     public SqlCheckpointStore requiringTables() {
-        return new SqlCheckpointStore(database.requiringTables(), processor, new SharedPoll());
+        return new SqlCheckpointStore(database.requiringTables(), processor, poll);
     }
 
     /** See {@link SqlDatabase#assumingTables}. */
     public SqlCheckpointStore assumingTables() {
-        return new SqlCheckpointStore(database.assumingTables(), processor, new SharedPoll());
+        return new SqlCheckpointStore(database.assumingTables(), processor, poll);
     }
 
     /** Creates missing tables, and returns a store that takes part in the shared poll. */
     public SqlCheckpointStore prepare(SharedPoll poll) {
         database.prepare();
         return new SqlCheckpointStore(database, processor, poll);
+    }
+
+    /** Returns true if this store has found or created its tables in the database of a poll. */
+    boolean usesTablesOf(SharedPoll other) {
+        return poll.equals(other) && database.hasFoundTables();
     }
 
     @Override

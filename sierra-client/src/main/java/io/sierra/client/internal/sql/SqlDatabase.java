@@ -56,7 +56,6 @@ public final class SqlDatabase {
     private final Transactions transactions;
     private final Duration timeLimit;
     private final List<Table> tables;
-
     private final boolean createsTables;
 
     /** True if a framework aborts transactions on timeout, with its own exception type. */
@@ -176,6 +175,11 @@ public final class SqlDatabase {
             }
             LOG.log(Level.WARNING, "the database for processors is unavailable: {0}", e.toString());
         }
+    }
+
+    /** Returns true if all tables have existed at some time. */
+    public boolean hasFoundTables() {
+        return findings.get().hasTables();
     }
 
     /** Runs and commits a transaction, or rolls it back if it throws. */

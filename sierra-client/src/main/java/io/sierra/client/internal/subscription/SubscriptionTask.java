@@ -32,6 +32,7 @@ public abstract class SubscriptionTask implements AutoCloseable {
 
     public abstract boolean awaitPast(Appended appended, Duration timeout);
 
+    /** Returns false if this task follows a single stream other than the given one. */
     public boolean canPass(String stream) {
         return true;
     }
