@@ -16,6 +16,7 @@ import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.internal.request.StreamTrimmer;
 import io.sierra.client.internal.subscription.ClientContext;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -90,6 +91,12 @@ public final class CommandHandler<C, S, E> {
         @Override
         public Optional<Appended> position() {
             return OutcomeEvents.positionOf(events);
+        }
+
+        @Internal
+        @Override
+        public List<Appended> otherReads() {
+            return OutcomeEvents.otherReadsOf(events);
         }
     }
 

@@ -62,12 +62,9 @@ final class OutcomeEvents<E> extends AbstractList<E> {
                 List.of(event.id()));
     }
 
-    /** Returns the events in other streams that a reader must wait for, besides the position. */
-    static List<Appended> otherReadsOf(Positioned result) {
-        return result instanceof CommandHandler.Outcome<?, ?> outcome
-                        && outcome.events() instanceof OutcomeEvents<?> stored
-                ? stored.otherReads
-                : List.of();
+    /** See {@link Positioned#otherReads}. */
+    static List<Appended> otherReadsOf(List<?> events) {
+        return events instanceof OutcomeEvents<?> stored ? stored.otherReads : List.of();
     }
 
     /** Returns the position of an outcome; empty if its stream has no events. */

@@ -1,5 +1,7 @@
 package io.sierra.client;
 
+import io.sierra.protocol.internal.Internal;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -8,4 +10,10 @@ import java.util.Optional;
 public interface Positioned {
     /** Returns the position; empty if there is nothing to wait for. */
     Optional<Appended> position();
+
+    /** Returns the events in other streams that a reader must wait for, besides the position. */
+    @Internal
+    default List<Appended> otherReads() {
+        return List.of();
+    }
 }

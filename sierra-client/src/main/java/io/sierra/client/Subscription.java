@@ -56,7 +56,7 @@ public abstract class Subscription implements AutoCloseable {
         if (!outcome.position().map(last -> awaitPast(last, timeout)).orElse(true)) {
             return false;
         }
-        return OutcomeEvents.otherReadsOf(outcome).stream()
+        return outcome.otherReads().stream()
                 .filter(read -> canPass(read.stream()))
                 .allMatch(read -> awaitPast(read, timeout.minusNanos(System.nanoTime() - start)));
     }
