@@ -28,6 +28,7 @@ type cluster struct {
 
 	consistentScan, appendMany, divergenceCheck shortcut
 	turns                                       *turnQueues
+	snapshotWarnings                            sync.Map // has a key for each snapshotWarning that has been logged
 
 	mu      sync.Mutex
 	current int // index into nodes

@@ -107,6 +107,9 @@ func runAttempt[T any](tx *Tx, options ExecuteOptions, decision func(*Tx) (T, er
 	if tx.reading.Load() > 0 {
 		return Outcome[T]{}, refusal{errors.Join(err, errReadRunning)}
 	}
+	if tx.overtaken != nil {
+		return Outcome[T]{}, tx.overtaken
+	}
 	if err != nil {
 		if err := tx.verify(); err != nil {
 			return Outcome[T]{}, err

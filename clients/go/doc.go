@@ -3,6 +3,7 @@
 // [Connect] returns a [Store], which an application shares among its goroutines:
 //
 //   - [Decide] reads streams and appends events in one transaction. [Execute] also recognizes repeated requests.
+//   - [Fold] and [FoldStore] compute a state from a stream, optionally with [Snapshots].
 //   - [Store.Append], [Store.Read] and [Store.Erase] work on one stream.
 //   - [Store.Project] builds a SQL read model, and [Store.WaitFor] waits until the read model shows a decision.
 //   - [Store.Follow] yields the events of all streams.

@@ -34,8 +34,8 @@ var (
 	// ErrSuperseded means that the checkpoint of a read model has a higher filter version than this instance.
 	ErrSuperseded = errors.New("a higher filter version has superseded this instance")
 
-	// ErrTrimmed means that a decision has read a stream that lacks some of the requested events.
-	ErrTrimmed = errors.New("the stream lacks events: use ReadRemaining to decide without them")
+	// ErrTrimmed means that a decision or a fold has read a stream that lacks some of the requested events.
+	ErrTrimmed = errors.New("the stream lacks events: use ReadRemaining to decide without them, or fold with AllowTrimmed")
 
 	// ErrTxDone means that a [Tx] was used after its decision had returned.
 	ErrTxDone = errors.New("the transaction has finished: use a Tx only until its decision returns")

@@ -51,17 +51,21 @@ func toEvents(records []record) []Event {
 	}
 	events := make([]Event, len(records))
 	for i, r := range records {
-		events[i] = Event{
-			ID:        r.id,
-			Stream:    r.stream,
-			Name:      r.name,
-			Version:   r.version,
-			Partition: r.partition,
-			Sequence:  r.sequence,
-			Payload:   []byte(r.payload),
-			Metadata:  []byte(r.metadata),
-			Time:      time.UnixMilli(r.millis),
-		}
+		events[i] = r.event()
 	}
 	return events
+}
+
+func (r record) event() Event {
+	return Event{
+		ID:        r.id,
+		Stream:    r.stream,
+		Name:      r.name,
+		Version:   r.version,
+		Partition: r.partition,
+		Sequence:  r.sequence,
+		Payload:   []byte(r.payload),
+		Metadata:  []byte(r.metadata),
+		Time:      time.UnixMilli(r.millis),
+	}
 }

@@ -94,6 +94,10 @@ func (p *handlerPool) ageVerdicts() {
 // handle calls the handler, and sends a verdict however the handler ends. It runs in a goroutine of its own.
 func (p *handlerPool) handle(event Event) {
 	v := verdict{key: keyOf(event), eventID: event.ID}
+	if isFoldSnapshot(event) {
+		p.finished <- v
+		return
+	}
 	fail := func(failure error, details ...any) {
 		attributes := append([]any{"stream", event.Stream, "version", event.Version, "error", failure}, details...)
 		slog.WarnContext(p.handling, "sierradb: rejecting an event", attributes...)

@@ -57,6 +57,7 @@ type history struct {
 	anchor  *record // the last record of the previous update
 	scanned bool    // whether any page has arrived
 	lagging bool    // whether the current update has had to wait for the node
+	pinned  bool    // whether the version is final, even if the stream grows
 }
 
 // progress is the state of an update after a page.
@@ -74,6 +75,11 @@ func newHistory(wanted selection) *history {
 
 // update reads distinct histories up to the current versions of their streams, with one round trip for a page of each.
 func (s *Store) update(ctx context.Context, pending ...*history) error {
+	return s.updateInSteps(ctx, pending, func() error { return nil })
+}
+
+// updateInSteps is like update, and calls afterPage after each round trip.
+func (s *Store) updateInSteps(ctx context.Context, pending []*history, afterPage func() error) error {
 	for _, h := range pending {
 		h.resume()
 	}
@@ -93,6 +99,9 @@ func (s *Store) update(ctx context.Context, pending ...*history) error {
 			}
 		}
 		pending = unfinished
+		if err := afterPage(); err != nil {
+			return err
+		}
 
 		if mustWait {
 			if err := backOff(ctx, waits, errLagging); err != nil {
@@ -143,7 +152,7 @@ func (h *history) add(page scanPage) progress {
 		*h = *newHistory(h.selection)
 		return morePages
 	}
-	if !h.lagging { // a lagging node may never reach the latest version of a busy stream
+	if !h.lagging && !h.pinned { // a lagging node may never reach the latest version of a busy stream
 		h.version = page.version
 	}
 	h.life, h.key = page.life, page.key
@@ -210,6 +219,10 @@ func (h *history) start() int64 {
 
 // exists reports whether the stream has remaining events, selected or not.
 func (h *history) exists() bool { return h.life.first != Empty && h.life.first <= h.version }
+
+func (h *history) observation() observation {
+	return observation{stream: h.stream, version: h.version, exists: h.exists(), key: h.key}
+}
 
 // checkComplete returns an error if the events do not suffice to rebuild the stream's state.
 func (h *history) checkComplete() error {

@@ -25,8 +25,10 @@ type Tx struct {
 	previous  map[selection]*history // of the attempt before
 	versions  map[string]int64       // of each stream at its first read
 	reads     []observation
+	newest    []Position // the last event of each read
 	writes    []write
 	failure   error
+	overtaken *WrongVersionError // set if a fold could not finish, so that the decision must run again
 }
 
 // An observation is the state of a stream on which a decision depends.
@@ -125,18 +127,35 @@ func (tx *Tx) load(selections ...selection) error {
 		}
 	}
 	if err := tx.store.update(tx.ctx, distinct...); err != nil {
-		if isRetryTimeout(err) || errors.Is(err, ErrClosed) {
-			tx.fail(err) // a decision that ignores the error would take the stream for empty
-		}
+		tx.failIfUnanswered(err)
 		return err
 	}
 	for _, h := range distinct {
-		tx.reads = append(tx.reads, observation{stream: h.stream, version: h.version, exists: h.exists(), key: h.key})
-		if _, known := tx.versions[h.stream]; !known {
-			tx.versions[h.stream] = h.version
+		tx.dependOn(h.observation())
+		if len(h.records) > 0 {
+			tx.noteNewest(h.records[len(h.records)-1])
 		}
 	}
 	return nil
+}
+
+// failIfUnanswered fails the attempt after a read without a reply, because a decision that ignores the error would take
+// the stream for empty.
+func (tx *Tx) failIfUnanswered(err error) {
+	if isRetryTimeout(err) || errors.Is(err, ErrClosed) {
+		tx.fail(err)
+	}
+}
+
+func (tx *Tx) dependOn(read observation) {
+	tx.reads = append(tx.reads, read)
+	if _, known := tx.versions[read.stream]; !known {
+		tx.versions[read.stream] = read.version
+	}
+}
+
+func (tx *Tx) noteNewest(r record) {
+	tx.newest = append(tx.newest, Position{Partition: r.partition, Sequence: r.sequence})
 }
 
 // Append appends events when the decision returns. If an event cannot be encoded, the decision fails.
@@ -233,11 +252,8 @@ func (tx *Tx) appendsTo(stream string) bool {
 // readPositions returns the newest event that the attempt has read in each partition.
 func (tx *Tx) readPositions() []Position {
 	newest := map[int64]int64{}
-	for _, h := range tx.histories {
-		if len(h.records) > 0 {
-			last := h.records[len(h.records)-1]
-			newest[last.partition] = max(newest[last.partition], last.sequence)
-		}
+	for _, last := range tx.newest {
+		newest[last.Partition] = max(newest[last.Partition], last.Sequence)
 	}
 	var positions []Position
 	for _, partition := range slices.Sorted(maps.Keys(newest)) {

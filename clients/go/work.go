@@ -70,6 +70,7 @@ func (o WorkOptions) validate() error {
 // Work handles a group's events at least once, as the member name, and keeps each stream in order.
 //
 // A handler's error or panic rejects the event, and the later events of its stream wait. See also [Delay] and [Park].
+// The handler does not receive the snapshots of [Fold].
 // When the context ends, Work gives the handler a grace period, waits for it, leaves the group, and returns nil.
 //
 // While the group has a filter with a higher version, Work waits. It resumes after a rollback, or after the group has
