@@ -44,7 +44,8 @@ export function checkHandler(name: string, handler: unknown): void {
 }
 
 export function checkKeys(name: string, options: object, known: readonly string[]): void {
-  if (typeof options !== "object" || Object.keys(options).some((key) => !known.includes(key))) {
+  const isObject = typeof options === "object" && options !== null;
+  if (!isObject || Object.keys(options).some((key) => !known.includes(key))) {
     throw new TypeError(`${name} must be an object with only these keys: ${known.join(", ")}`);
   }
 }

@@ -48,6 +48,11 @@ export class Call {
     return this.channel.shortcuts;
   }
 
+  /** The causes of the warnings that the client gives only once. */
+  get warnedCauses(): Set<string> {
+    return this.channel.warnedCauses;
+  }
+
   get hasEnded(): boolean {
     return this.ending !== undefined;
   }
@@ -117,6 +122,16 @@ export class Call {
       throw new RetryTimeoutError(false, "the decision has waited for others on the same stream");
     } finally {
       this.progress = { advancedAt: queue.advancedAt };
+    }
+  }
+
+  /** Waits for work that continues without this call. Returns undefined once this call has ended. */
+  async unlessEnded<T>(work: Promise<T>): Promise<T | undefined> {
+    try {
+      return await this.wait(work);
+    } catch (error) {
+      if (error instanceof Interrupted) return undefined;
+      throw error;
     }
   }
 

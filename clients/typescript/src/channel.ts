@@ -20,6 +20,7 @@ export class Channel {
     divergenceCheck: new Shortcut(),
   };
   readonly queues: Queues = new Map();
+  readonly warnedCauses = new Set<string>();
 
   private current?: Connection;
 

@@ -65,11 +65,13 @@ async function runAttempt<E extends NewEvent>(
     result = await decision(attempt);
   } catch (error) {
     attempt.fail(error);
+    if (attempt.isOvertaken) return new Conflict();
     // A refusal counts only if the state that the decision has seen really existed.
     if (error instanceof SierraError || (await attempt.isConsistent())) throw error;
     return new Conflict();
   }
   attempt.finish();
+  if (attempt.isOvertaken) return new Conflict();
 
   const receipt = key && (await key.addReceipt(context.call, attempt.batch, result));
   if (attempt.batch.isEmpty) {

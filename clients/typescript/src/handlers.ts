@@ -1,6 +1,7 @@
 import type { Event, NewEvent } from "./events.js";
 import { Delay, Park, type Verdict } from "./rejections.js";
 import { LinkedController } from "./signals.js";
+import { isSnapshot } from "./snapshot-format.js";
 
 /** For how many pages a result awaits its event, which may have been skipped or trimmed. */
 const RESULT_LIFETIME_PAGES = 1000;
@@ -73,7 +74,7 @@ export class Handlers<E extends NewEvent> {
       this.onReturn?.();
     };
     this.running.set(streamKey, delivery);
-    this.handleWithinTimeout(event).then(
+    this.handle(event).then(
       () => finish({ kind: "handled" }),
       (error) => finish(this.verdictOn(event, error)),
     );
@@ -113,6 +114,10 @@ export class Handlers<E extends NewEvent> {
     console.warn("sierradb: rejecting version %s of %j:", `${version}`, stream, error);
     // The application's shutdown can interrupt a handler, which must not count against the event.
     return this.stop.aborted && !isTimeout ? { kind: "released" } : { kind: "failed", error };
+  }
+
+  private handle(event: Event<E>): Promise<unknown> {
+    return isSnapshot(event) ? Promise.resolve() : this.handleWithinTimeout(event);
   }
 
   private async handleWithinTimeout(event: Event<E>): Promise<unknown> {

@@ -30,7 +30,7 @@ export interface History extends StreamState {
 }
 
 /** The reply to one round trip. Without CONSISTENT, all but `leaderVersion` can be stale. */
-interface Scan {
+export interface Scan {
   leaderVersion: bigint;
   replicaVersion: bigint;
   /** The first version since the stream was last deleted. */
@@ -108,7 +108,7 @@ async function scanFromStart(call: Call, stream: string, command: Command): Prom
   };
 }
 
-function scanAfter(call: Call, stream: string, version: bigint): Promise<Scan> {
+export function scanAfter(call: Call, stream: string, version: bigint): Promise<Scan> {
   return scanPage(call, stream, `${version + 1n}`, "+", PAGE_SIZE);
 }
 
@@ -121,7 +121,7 @@ async function scanLast(call: Call, stream: string, count: number): Promise<Scan
   return { ...scan, rows: reachesBack ? rows : [] };
 }
 
-function scanPage(
+export function scanPage(
   call: Call,
   stream: string,
   start: string,
@@ -167,7 +167,7 @@ function decodeScan(version: Reply, life: Reply, page: Reply): Scan {
   };
 }
 
-function scanCommand(stream: string, start: string, end: string, count: number): Command {
+export function scanCommand(stream: string, start: string, end: string, count: number): Command {
   return ["ESCAN", stream, start, end, "COUNT", `${count}`, ...SCAN_FIELDS];
 }
 
@@ -177,12 +177,12 @@ function isSameEvent([, name, , , id]: Row, other: Row | undefined): boolean {
   return String(id) === String(otherId) && String(name) === String(otherName);
 }
 
-function between(rows: readonly Row[], first: bigint, last: bigint): Row[] {
+export function between(rows: readonly Row[], first: bigint, last: bigint): Row[] {
   const [low, high] = [Number(first), Number(last)];
   return rows.filter(([version]) => low <= version && version <= high);
 }
 
-function newest(rows: readonly Row[]): bigint {
+export function newest(rows: readonly Row[]): bigint {
   return versionOf(rows.at(-1)?.[0] ?? null);
 }
 

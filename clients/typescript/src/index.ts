@@ -16,6 +16,7 @@ export {
 } from "./errors.js";
 export type { Event, NewEvent } from "./events.js";
 export type { FeedOptions, FollowOptions, Page } from "./feed.js";
+export type { Evolve, TransactionFoldOptions } from "./fold.js";
 export type { Parser, Stored } from "./json.js";
 export type { Database } from "./projection/database.js";
 export type { PostgresClient, PostgresPool } from "./projection/postgres-driver.js";
@@ -25,12 +26,14 @@ export type { Deletion, Filter } from "./projection/selection.js";
 export type { SqliteDatabase } from "./projection/sqlite.js";
 export type { WaitOptions, WaitTarget } from "./projection/wait.js";
 export { Delay, Park } from "./rejections.js";
+export type { SnapshotOptions } from "./snapshots.js";
 export { Store } from "./store.js";
 export type {
   AppendOptions,
   CallOptions,
   ConnectOptions,
   ExecuteOptions,
+  FoldOptions,
   ReadOptions,
   StoredResult,
   StoreOptions,

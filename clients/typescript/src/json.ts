@@ -100,6 +100,16 @@ export function parse(json: string, convert: (digits: string) => unknown = BigIn
   );
 }
 
+/** Returns the properties of a JSON object, and no properties for any other bytes. */
+export function parseObject(bytes: Buffer | null): Record<string, unknown> {
+  try {
+    const value: unknown = JSON.parse(String(bytes));
+    return typeof value === "object" ? { ...value } : {};
+  } catch {
+    return {};
+  }
+}
+
 function isLargeInteger(token: string): boolean {
   return /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token));
 }

@@ -1,5 +1,5 @@
 import { appendEvents } from "./append.js";
-import { checkHandler, toStreamId } from "./arguments.js";
+import { checkHandler, checkKeys, toStreamId } from "./arguments.js";
 import { Call } from "./call.js";
 import { Channel, type RedisClient } from "./channel.js";
 import { type Decision, type Outcome, runDecision } from "./decision.js";
@@ -7,6 +7,7 @@ import { type ConnectionOptions, Endpoints } from "./endpoints.js";
 import { SierraError } from "./errors.js";
 import { decodeEvents, encodeEvent, type Event, type NewEvent, newEventId } from "./events.js";
 import { followFeed, type FollowOptions, type Page, Poller } from "./feed.js";
+import { type Evolve, foldStream, type TransactionFoldOptions } from "./fold.js";
 import type { Handler } from "./handlers.js";
 import { type Range, readHistory } from "./history.js";
 import { parse, type Parser, type Stored } from "./json.js";
@@ -20,9 +21,11 @@ import { waitForReadModel, type WaitOptions, type WaitTarget } from "./projectio
 import { field } from "./protocol.js";
 import { RequestKey } from "./receipt.js";
 import { LinkedController } from "./signals.js";
+import type { SnapshotContext } from "./snapshots.js";
 import { Worker, type WorkOptions } from "./worker.js";
 
 const DEFAULT_TIMEOUT_MS = 30_000;
+const SNAPSHOT_TIMEOUT_MS = 2000;
 
 export interface CallOptions {
   /** Ends the retries. The default is `AbortSignal.timeout(30_000)`. */
@@ -37,6 +40,8 @@ export interface StoreOptions {
 export interface ConnectOptions extends ConnectionOptions, StoreOptions, CallOptions {}
 
 export interface ReadOptions extends Range, CallOptions {}
+
+export interface FoldOptions extends TransactionFoldOptions, CallOptions {}
 
 export interface WriteOptions extends CallOptions {
   /** The metadata of each event that has none of its own. */
@@ -69,6 +74,8 @@ export class Store<E extends NewEvent = NewEvent> {
   private isClosed = false;
   private readonly checkDivergence = async (token: string): Promise<boolean> =>
     !this.isClosed && isDiverged(this.channel, token);
+  private readonly withShortCall: SnapshotContext["withShortCall"] = (action) =>
+    this.withCall({}, action, SNAPSHOT_TIMEOUT_MS);
 
   /**
    * Connects to the first node that answers. After a failure, the store moves to the next URL.
@@ -124,6 +131,24 @@ export class Store<E extends NewEvent = NewEvent> {
   }
 
   /**
+   * Applies `evolve` to each event of a stream, page by page, and returns the state. Throws
+   * `TrimmedError` if the stream lacks events. In a decision, use the transaction's `fold`.
+   */
+  async fold<S>(
+    stream: string,
+    initial: S,
+    evolve: Evolve<S, E>,
+    options: FoldOptions = {},
+  ): Promise<S> {
+    checkKeys("the options of fold", options, ["snapshots", "allowTrimmed", "signal"]);
+    const { signal, ...foldOptions } = options;
+    const { parser, withShortCall } = this;
+    return this.withCall({ signal }, (call) =>
+      foldStream({ call, parser, withShortCall }, toStreamId(stream), initial, evolve, foldOptions),
+    );
+  }
+
+  /**
    * Runs a decision, stores its events exactly once, and returns its result. The decision runs
    * again if a stream that it has read changes first. If the decision throws, nothing is stored.
    */
@@ -163,7 +188,8 @@ export class Store<E extends NewEvent = NewEvent> {
     }
     const requestKey = key === undefined ? undefined : new RequestKey(key, fingerprint);
     return this.withCall(options, (call) => {
-      const context = { call, parser: this.parser, metadata, histories: new Map() };
+      const { parser, withShortCall } = this;
+      const context = { call, parser, withShortCall, metadata, histories: new Map() };
       return runDecision(context, this.channel.queues, decision, requestKey);
     });
   }
@@ -331,9 +357,10 @@ export class Store<E extends NewEvent = NewEvent> {
   private async withCall<T>(
     { signal }: CallOptions,
     action: (call: Call) => Promise<T>,
+    timeoutMs = DEFAULT_TIMEOUT_MS,
   ): Promise<T> {
     this.checkOpen();
-    const call = new Call(this.channel, signal ?? DEFAULT_TIMEOUT_MS);
+    const call = new Call(this.channel, signal ?? timeoutMs);
     this.runningCalls.add(call);
     try {
       return await action(call);

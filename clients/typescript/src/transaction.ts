@@ -1,10 +1,17 @@
 import { toStreamId } from "./arguments.js";
 import { Batch } from "./batch.js";
-import type { Call } from "./call.js";
+import { Overtaken } from "./cursor.js";
 import { SierraError, TrimmedError } from "./errors.js";
-import { decodeEvents, type Event, type NewEvent, parseAhead } from "./events.js";
-import { type History, type Range, readHistory, readVersions } from "./history.js";
-import type { Parser } from "./json.js";
+import { decodeEvents, type Event, type NewEvent, parseAhead, type Row } from "./events.js";
+import { type Evolve, foldStream, type TransactionFoldOptions } from "./fold.js";
+import {
+  type History,
+  type Range,
+  readHistory,
+  readVersions,
+  type StreamState,
+} from "./history.js";
+import type { SnapshotContext } from "./snapshots.js";
 import { TrackedPromise } from "./tracked-promise.js";
 
 export interface TransactionReadOptions extends Range {
@@ -20,6 +27,16 @@ export interface Transaction<E extends NewEvent = NewEvent> {
    * fails unless it awaits each read.
    */
   read(stream: string, options?: TransactionReadOptions): Promise<Event<E>[]>;
+  /**
+   * Applies `evolve` to each stored event, page by page, and returns the state. The decision runs
+   * again if the stream changes. If `evolve` modifies the state, create `initial` in the decision.
+   */
+  fold<S>(
+    stream: string,
+    initial: S,
+    evolve: Evolve<S, E>,
+    options?: TransactionFoldOptions,
+  ): Promise<S>;
   /** Appends events when the decision returns. */
   append(stream: string, ...events: (E & NewEvent)[]): void;
   /**
@@ -32,9 +49,7 @@ export interface Transaction<E extends NewEvent = NewEvent> {
 }
 
 /** What the attempts of one decision share. */
-export interface DecisionContext {
-  readonly call: Call;
-  readonly parser: Parser;
+export interface DecisionContext extends SnapshotContext {
   readonly metadata: unknown;
   /** The latest history of each range. Undecoded, because an attempt can modify its events. */
   readonly histories: Map<string, History>;
@@ -44,6 +59,8 @@ export class Attempt<E extends NewEvent> implements Transaction<E> {
   readonly batch: Batch;
   /** The sequence of the newest event that the attempt has read, by partition. */
   readonly readPositions: Record<number, bigint> = {};
+  /** Whether a trim or a deletion has interrupted a fold, so that the decision must run again. */
+  isOvertaken = false;
   private readonly reads = new Map<string, Promise<History>>();
   private readonly observed: { stream: string; version: bigint }[] = [];
   private readonly promises: { stream: string; events: TrackedPromise<unknown> }[] = [];
@@ -57,6 +74,17 @@ export class Attempt<E extends NewEvent> implements Transaction<E> {
     const events = new TrackedPromise(this.readEvents(toStreamId(stream), options));
     this.promises.push({ stream, events });
     return events;
+  }
+
+  fold<S>(
+    stream: string,
+    initial: S,
+    evolve: Evolve<S, E>,
+    options: TransactionFoldOptions = {},
+  ): Promise<S> {
+    const state = new TrackedPromise(this.foldEvents(toStreamId(stream), initial, evolve, options));
+    this.promises.push({ stream, events: state });
+    return state;
   }
 
   append(stream: string, ...events: NewEvent[]): void {
@@ -117,6 +145,27 @@ export class Attempt<E extends NewEvent> implements Transaction<E> {
     return unchanged.concat(decodeEvents(rows.slice(unchanged.length), parser, stream));
   }
 
+  private async foldEvents<S>(
+    stream: string,
+    initial: S,
+    evolve: Evolve<S, E>,
+    options: TransactionFoldOptions,
+  ): Promise<S> {
+    this.checkRunning();
+    try {
+      return await foldStream(this.context, stream, initial, evolve, options, {
+        onOpen: (state) => this.observe(stream, state),
+        onPage: (rows) => {
+          this.checkRunning();
+          this.notePosition(rows);
+        },
+      });
+    } catch (error) {
+      if (error instanceof Overtaken) this.isOvertaken = true;
+      throw error;
+    }
+  }
+
   private async load(key: string, stream: string, range: Range): Promise<History> {
     const { call, histories } = this.context;
     let history: History;
@@ -126,13 +175,18 @@ export class Attempt<E extends NewEvent> implements Transaction<E> {
       this.checkRunning();
     }
     histories.set(key, history);
-    this.observed.push({ stream, version: history.version });
-    this.batch.expect(stream, history);
-    this.notePosition(history);
+    this.observe(stream, history);
+    this.notePosition(history.rows);
     return history;
   }
 
-  private notePosition({ rows }: History): void {
+  private observe(stream: string, state: StreamState): void {
+    this.checkRunning();
+    this.observed.push({ stream, version: state.version });
+    this.batch.expect(stream, state);
+  }
+
+  private notePosition(rows: readonly Row[]): void {
     const newest = rows.at(-1);
     if (!newest) return;
     const [, , , , , , partition, sequence] = newest;

@@ -1,0 +1,405 @@
+// Most tests need a server at STORE_URL.
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { afterEach, beforeEach, describe, mock, test } from "node:test";
+import { createClient } from "redis";
+import { RetryTimeoutError, SierraError, Store, TrimmedError } from "sierradb";
+import { Connection } from "../dist/connection.js";
+import { inTurn, row, setUp } from "./fake-node.mjs";
+
+const urls = process.env.STORE_URL?.split(",");
+const snapshots = { every: 3 };
+const count = (total) => total + 1;
+
+let calls = 0;
+
+function collect(state, { name, version, data }) {
+  calls++;
+  state.push(`${version} ${name} ${data}`);
+  return state;
+}
+
+/** Returns a seeded generator of the integers below a bound. */
+function randomOf(seed) {
+  return (bound) => {
+    seed = (seed * 48271) % 2147483647;
+    return seed % bound;
+  };
+}
+
+test("fold rejects bad arguments and an evolve that returns no state", async (t) => {
+  const { node, store } = await setUp(t, {});
+  node.rows = [row(0)];
+  for (const [evolve, options, message] of [
+    [undefined, {}, /evolve must be a function/],
+    [async () => 1, {}, /evolve must be synchronous$/],
+    [() => Promise.reject(new Error()), {}, /has returned a promise/],
+    [() => {}, {}, /undefined for Added, version 0 of a/],
+    [count, { every: 3 }, /only these keys: snapshots, allowTrimmed/],
+    [count, { allowTrimmed: "no" }, /allowTrimmed must be true or false/],
+    [count, { snapshots: true }, /snapshots must be an object/],
+    [count, { snapshots: null }, /snapshots must be an object/],
+    [count, { snapshots: { every: 0 } }, /snapshots.every must be a positive integer/],
+    [count, { snapshots: { version: "2" } }, /snapshots.version must be a whole number/],
+  ]) {
+    await assert.rejects(store.fold("a", 0, evolve, options), message);
+    await assert.rejects(
+      store.decide((tx) => tx.fold("a", 0, evolve, options)),
+      message,
+    );
+  }
+  assert.equal(await store.fold("a", undefined, () => undefined), undefined);
+  await assert.rejects(
+    store.decide((tx) => void tx.fold("a", 0, count)),
+    /has not awaited/,
+  );
+});
+
+test("on a node before 0.9.0, fold waits for the replica and uses no snapshots", async (t) => {
+  const empty = { begins: 0, first_version: null, last_version: null };
+  const behind = { begins: 0, first_version: 0, last_version: 1 };
+  const { node, store, warnings } = await setUp(t, { ESLIFE: inTurn(empty, behind) });
+  node.rows = [0, 1, 2, 3].map((version) => row(version));
+  assert.equal(await store.fold("a", 0, count), 4);
+  assert.equal(node.received("ESLIFE").length, 3);
+  assert.equal(await store.fold("a", 0, count, { snapshots }), 4);
+  assert.deepEqual(node.received("EAPPEND"), []);
+  assert.match(warnings.calls[0].arguments.at(-1), /predates 0.9.0/);
+});
+
+test("a stream that has lost an event is incomplete", async (t) => {
+  const { node, store } = await setUp(t, {});
+  node.rows = [row(0), row(2)];
+  await assert.rejects(store.fold("a", 0, count), TrimmedError);
+  assert.equal(await store.fold("a", 0, count, { allowTrimmed: true }), 2);
+});
+
+describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
+  let store, redis, stream, warnings;
+  const send = (...command) => redis.sendCommand(command);
+  const fill = (length) =>
+    store.append(
+      stream,
+      Array.from({ length }, (_, data) => ({ name: "Added", data })),
+    );
+  const fold = (options) => store.fold(stream, [], collect, { snapshots, ...options });
+  const replay = async () => (await store.read(stream)).reduce(collect, []);
+  const keyOption = async () => [
+    "PARTITION_KEY",
+    (await send("ESCAN", stream, "0", "0", "CONSISTENT")).partition_key,
+  ];
+  const stored = async () =>
+    (await send("ESCAN", `${stream}~`, "-", "+", ...(await keyOption()))).events;
+  const storedNames = async () => (await stored()).map((event) => event.event_name);
+  const addSnapshot = async (payload, metadata) =>
+    send(
+      "EAPPEND",
+      `${stream}~`,
+      "Snapshot",
+      "PAYLOAD",
+      payload,
+      "METADATA",
+      metadata,
+      ...(await keyOption()),
+    );
+  const isStoring = ([name, id]) => name === "EAPPEND" && id.endsWith("~");
+  const isLookup = ([name, id]) => name === "ESCAN" && id.endsWith("~");
+  const isSecondPage = ([name, , start]) => name === "ESCAN" && start === "1000";
+
+  /** Checks a fold against a replay, and returns the number of events that the fold has applied. */
+  async function applied(options) {
+    const expected = await replay();
+    calls = 0;
+    assert.deepEqual(await fold(options), expected);
+    return calls;
+  }
+
+  /** Replaces the first matching request by `action`, which can send the request itself. */
+  function intercept(matches, action) {
+    const { send } = Connection.prototype;
+    const replacement = mock.method(Connection.prototype, "send", function (commands, caller) {
+      const proceed = () => send.call(this, commands, caller);
+      if (!matches(commands[0])) return proceed();
+      replacement.mock.restore();
+      return action(proceed);
+    });
+  }
+  const before = (matches, action) => intercept(matches, (proceed) => action().then(proceed));
+
+  beforeEach(async () => {
+    store = await Store.connect(urls);
+    redis = await createClient({ url: urls[0], RESP: 3 }).connect();
+    stream = `größe-${randomUUID()}`;
+    warnings = mock.method(console, "warn", () => {}).mock;
+  });
+  afterEach(async () => {
+    await Promise.all([store.close(), redis.close()]);
+    mock.restoreAll();
+  });
+
+  test("a snapshot is stored under the stream's key, and replaces the events before it", async () => {
+    await fill(2);
+    assert.equal(await applied(), 2);
+    assert.deepEqual(await stored(), []);
+    await fill(1);
+    (await fold()).push("a change by the caller");
+    assert.equal(await applied(), 0);
+    const [{ metadata }] = await stored();
+    const { fold: kind, ...others } = JSON.parse(metadata);
+    const { id } = (await store.read(stream))[2];
+    assert.match(kind, /^typescript-\w{16}$/);
+    assert.deepEqual(others, { fold_version: 1, last_version: 2, last_event_id: id });
+    await fill(2);
+    assert.equal(await applied(), 2);
+    await fill(1);
+    await Promise.all([fold(), fold(), fold()]);
+    assert.deepEqual(await storedNames(), ["Snapshot", "Snapshot"]);
+    assert.equal(warnings.callCount(), 0);
+  });
+
+  test("folds with another function, initial state, version or parser share no snapshot", async (t) => {
+    await fill(3);
+    const sum = (total, { data }) => total + data;
+    const asText = await Store.connect(urls, { parse: (json) => json });
+    t.after(() => asText.close());
+    for (let round = 0; round < 2; round++) {
+      assert.equal(await store.fold(stream, 0, count, { snapshots }), 3);
+      assert.equal(await store.fold(stream, 1, count, { snapshots }), 4);
+      assert.equal(await store.fold(stream, 1, sum, { snapshots }), 4);
+      assert.equal(await store.fold(stream, "1", sum, { snapshots }), "1012");
+      assert.equal(await asText.fold(stream, 1, sum, { snapshots }), "1012");
+    }
+    assert.equal(await applied(), 3);
+    assert.equal(await applied({ snapshots: { every: 3, version: 2 } }), 3);
+    assert.equal(await applied(), 0);
+
+    const add = (step, total) => total + step;
+    assert.equal(await store.fold(stream, 0, add.bind(null, 1), { snapshots }), 3);
+    assert.equal(await store.fold(stream, 0, add.bind(null, 2), { snapshots }), 6);
+  });
+
+  test("the lookup skips unusable snapshots, and ends after 16", async () => {
+    await fill(3);
+    await fold();
+    const [{ metadata }] = await stored();
+    const changed = (changes) => JSON.stringify({ ...JSON.parse(metadata), ...changes });
+    await addSnapshot("{", metadata);
+    await addSnapshot("", metadata);
+    await addSnapshot("[]", '{"stream_version":2}');
+    await addSnapshot("[]", "null");
+    for (const last_version of [3, -1, 1.5, "2"])
+      await addSnapshot("[]", changed({ last_version }));
+    for (let i = 0; i < 7; i++) await addSnapshot("[]", "no JSON");
+    assert.equal(await applied(), 0);
+    await addSnapshot("[]", "");
+    assert.equal(await applied(), 3);
+    await addSnapshot("[]", changed({ last_event_id: randomUUID() }));
+    assert.equal(await applied(), 3);
+    assert.equal(await applied(), 0);
+  });
+
+  test("a state that does not read back equal causes one warning and no snapshot", async () => {
+    await fill(3);
+    const shared = [];
+    const cyclic = {};
+    cyclic.self = cyclic;
+    for (const state of [
+      new (class Account {})(),
+      new Map(),
+      { at: new Date(0) },
+      { cents: 1n },
+      { cents: 2 ** 60 },
+      { zero: -0 },
+      { owner: undefined },
+      { a: shared, b: shared },
+      cyclic,
+      Object.create(null),
+      Object.defineProperty({}, "hidden", { value: 1 }),
+      Object.defineProperty({}, "computed", { get: () => 1, enumerable: true }),
+      Buffer.from("1"),
+    ]) {
+      assert.equal(await store.fold(stream, null, () => state, { snapshots }), state);
+    }
+    assert.deepEqual(await stored(), []);
+    assert.equal(warnings.callCount(), 1);
+  });
+
+  test("a stream id that is too long for snapshots, or a huge state, only causes a warning", async () => {
+    await fill(3);
+    const huge = "x".repeat(2 ** 25);
+    assert.equal(await store.fold(stream, "", () => huge, { snapshots }), huge);
+    stream = randomUUID().padEnd(255, "x");
+    await fill(3);
+    assert.deepEqual([await applied(), await applied()], [3, 3]);
+    assert.equal(warnings.callCount(), 2);
+  });
+
+  test("a failed snapshot fails no decision", async () => {
+    await fill(3);
+    for (const code of ["NOPERM", "DBOPFAILED", "NOPERM"]) {
+      for (const matches of [isLookup, isStoring]) {
+        intercept(matches, () => Promise.reject(new SierraError(`${code} rejected`)));
+        await store.decide(async (tx) => {
+          tx.append(stream, {
+            name: "Added",
+            data: await tx.fold(stream, 0, count, { snapshots }),
+          });
+        });
+      }
+    }
+    assert.equal((await store.read(stream)).at(-1).data, 8);
+    assert.equal(warnings.callCount(), 4);
+  });
+
+  test("a signal ends a fold that waits for a snapshot", async () => {
+    await fill(3);
+    const abortAt = (matches) => {
+      const controller = new AbortController();
+      intercept(matches, () => new Promise(() => controller.abort()));
+      return fold({ signal: controller.signal });
+    };
+    await assert.rejects(abortAt(isLookup), RetryTimeoutError);
+    assert.deepEqual(await abortAt(isStoring), await replay());
+    assert.equal(warnings.callCount(), 0);
+  });
+
+  test("a decision runs again after an append or a deletion, and reports its position", async () => {
+    await fill(3);
+    const interruptions = [() => fill(1), () => send("ETRIM", stream, "ALL")];
+    const totals = [];
+    await store.decide(async (tx) => {
+      totals.push(await tx.fold(stream, 0, count, { snapshots }));
+      await interruptions.shift()?.();
+      await tx.read(stream);
+      tx.append(stream, { name: "Added" });
+    });
+    assert.deepEqual(totals, [3, 4, 0]);
+    await fill(2);
+    await fold();
+    const { partition, sequence } = (await store.read(stream)).at(-1);
+    const outcome = await store.execute((tx) => tx.fold(stream, [], collect, { snapshots }));
+    assert.deepEqual(outcome.readPositions, { [partition]: sequence });
+  });
+
+  test("a fold ends at the version of its first page", async () => {
+    await fill(1002);
+    before(isSecondPage, () => fill(1));
+    assert.equal(await store.fold(stream, 0, count), 1002);
+  });
+
+  test("a trim or a deletion that overtakes a fold leaves no hole in the state", async () => {
+    const options = { allowTrimmed: true };
+    await fill(1002);
+    before(isSecondPage, () => send("ETRIM", stream, "KEEP", "1"));
+    await assert.rejects(store.fold(stream, 0, count, options), TrimmedError);
+
+    for (const decision of [
+      (tx) => tx.fold(stream, 0, count),
+      (tx) => tx.fold(stream, 0, count).catch(() => "caught"),
+    ]) {
+      stream = randomUUID();
+      await fill(1002);
+      before(isSecondPage, () => send("ETRIM", stream, "ALL").then(() => fill(1)));
+      assert.equal(await store.decide(decision), 1);
+    }
+  });
+
+  test("a trim or a deletion during the lookup discards the snapshot", async () => {
+    const afterLookup = (...trim) =>
+      intercept(isLookup, (proceed) => proceed().finally(() => send("ETRIM", stream, ...trim)));
+    await fill(3);
+    await fold();
+    afterLookup("ALL");
+    assert.deepEqual(await fold(), []);
+    await fill(3);
+    await fold();
+    afterLookup("KEEP", "2");
+    await assert.rejects(fold(), TrimmedError);
+  });
+
+  test("a snapshot that is stored after an erasure or a deletion is erased", async () => {
+    const loseReply = async (proceed) => {
+      await proceed();
+      intercept(isStoring, () => Promise.reject(new SierraError("NOPERM rejected")));
+      throw new SierraError("UNKNOWN the reply is lost");
+    };
+    for (const [remove, finish] of [
+      [() => store.erase(stream), (proceed) => proceed()],
+      [() => send("ETRIM", stream, "ALL"), (proceed) => proceed()],
+      [() => store.erase(stream), loseReply],
+    ]) {
+      stream = randomUUID();
+      await fill(3);
+      intercept(isStoring, (proceed) =>
+        remove()
+          .then(() => fill(1))
+          .then(() => finish(proceed)),
+      );
+      await fold();
+      assert.deepEqual(await storedNames(), ["$erased"]);
+    }
+  });
+
+  test("no snapshot is built from pages on both sides of an erasure", async () => {
+    await fill(1002);
+    before(isSecondPage, () => store.erase(stream).then(() => fill(1)));
+    await fold();
+    assert.deepEqual(await stored(), []);
+  });
+
+  test("the next fold ignores and erases a snapshot that has survived an erasure", async () => {
+    await fill(3);
+    await fold();
+    const [{ payload, metadata }] = await stored();
+    await store.erase(stream);
+    await addSnapshot(payload, metadata);
+    assert.equal(await applied(), 3);
+    assert.deepEqual(await storedNames(), ["$erased", "$erased"]);
+  });
+
+  test("a worker skips only the snapshots of fold", async () => {
+    await fill(3);
+    await fold();
+    await addSnapshot("1", '{"stream_version":2}');
+    const stop = new AbortController();
+    const seen = [];
+    function handler(event) {
+      seen.push(`${event.name} ${event.version}`);
+      if (event.name === "Snapshot") stop.abort();
+    }
+    await store.work(stream, handler, { prefixes: [stream], signal: stop.signal });
+    assert.deepEqual(seen, ["Added 0", "Added 1", "Added 2", "Snapshot 1"]);
+  });
+
+  test("a fold equals a replay through appends, erasures, trims, deletions and versions", async () => {
+    let shortened = 0;
+    for (const seed of [1, 2, 3, 4]) {
+      const random = randomOf(seed * 7919);
+      stream = seed % 2 ? randomUUID() : `客户:{${randomUUID()}}`;
+      let version = 1;
+      for (let step = 0; step < 50; step++) {
+        const action = random(16);
+        if (action < 10) await fill(1 + random(4));
+        else if (action < 12) await store.erase(stream);
+        else if (action < 13) await send("ETRIM", stream, "KEEP", `${random(6)}`);
+        else if (action < 15) await send("ETRIM", stream, "ALL");
+        else version = 1 + random(3);
+
+        const allowTrimmed = random(2) === 0;
+        const options = { snapshots: { every: 1 + random(4), version }, allowTrimmed };
+        const expected = await store
+          .decide(async (tx) => (await tx.read(stream, { allowTrimmed })).reduce(collect, []))
+          .catch((error) => error.name);
+        calls = 0;
+        const folding = random(2)
+          ? fold(options)
+          : store.decide((tx) => tx.fold(stream, [], collect, options));
+        const actual = await folding.catch((error) => error.name);
+        assert.deepEqual(actual, expected, `seed ${seed}, step ${step}`);
+        if (Array.isArray(actual) && calls < actual.length) shortened++;
+      }
+    }
+    assert(shortened > 20, `only ${shortened} folds have used a snapshot`);
+    assert.equal(warnings.callCount(), 0);
+  });
+});
