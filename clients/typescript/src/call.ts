@@ -1,6 +1,4 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { Channel } from "./channel.js";
-import type { Connection } from "./connection.js";
 import {
   DiskFullError,
   isOutcomeUnknown,
@@ -11,6 +9,7 @@ import {
 } from "./errors.js";
 import type { Command, Reply } from "./protocol.js";
 import { onAbort } from "./signals.js";
+import type { Link, Transport } from "./transport.js";
 
 const FIRST_BACKOFF_MS = 10;
 const MAX_BACKOFF_MS = 500;
@@ -34,7 +33,7 @@ export class Call {
 
   /** The call ends at its limit: a signal, or a number of milliseconds. */
   constructor(
-    private readonly channel: Channel,
+    private readonly channel: Transport,
     limit: AbortSignal | number,
   ) {
     if (typeof limit === "number") {
@@ -44,7 +43,7 @@ export class Call {
     }
   }
 
-  get shortcuts(): Channel["shortcuts"] {
+  get shortcuts(): Transport["shortcuts"] {
     return this.channel.shortcuts;
   }
 
@@ -71,7 +70,7 @@ export class Call {
   }
 
   /** Runs an exchange that stores no events. Waits while the server's disk is full. */
-  async request<T>(exchange: (connection: Connection) => Promise<T>): Promise<T> {
+  async request<T>(exchange: (connection: Link) => Promise<T>): Promise<T> {
     let failure: SierraError | undefined;
     await CALLER_HAS_YIELDED;
     while (!this.ending) {
@@ -192,7 +191,7 @@ export class Call {
     throw new RetryTimeoutError(mayBeStored, failure ?? this.ending?.reason);
   }
 
-  private recover(failed: Connection, error: SierraError, previous?: SierraError): Promise<void> {
+  private recover(failed: Link, error: SierraError, previous?: SierraError): Promise<void> {
     if (!previous) console.warn("sierradb: retrying after", error.message);
     this.channel.failOver(failed);
     return this.backOff();

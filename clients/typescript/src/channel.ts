@@ -2,6 +2,7 @@ import type { RedisClientType } from "redis";
 import { Connection } from "./connection.js";
 import { Endpoints } from "./endpoints.js";
 import { Shortcut } from "./shortcut.js";
+import type { Link, Transport } from "./transport.js";
 import type { Queues } from "./turns.js";
 
 /** A client from `createClient` of node-redis, with any version, options and modules. */
@@ -13,7 +14,7 @@ export interface RedisClient {
 const channelsOfClients = new WeakMap<RedisClient, Channel>();
 
 /** A connection that is opened on demand, and replaced after a failure. */
-export class Channel {
+export class Channel implements Transport {
   readonly shortcuts = {
     consistentScan: new Shortcut(),
     appendMany: new Shortcut(),
@@ -46,6 +47,10 @@ export class Channel {
     return channel;
   }
 
+  requireServer(): Endpoints {
+    return this.endpoints;
+  }
+
   /** Returns the connection, which may still be opening. */
   connection(): Connection {
     if (!this.current?.takesRequests) {
@@ -58,10 +63,11 @@ export class Channel {
   }
 
   /** Sends later requests to the next node, if there is another one. */
-  failOver(failed = this.current): void {
-    if (!failed || failed !== this.current) return;
-    this.endpoints.leave(failed.endpoint, "refusal");
-    if (this.endpoints.current !== failed.endpoint) this.drain();
+  failOver(failed: Link | undefined = this.current): void {
+    if (!this.current || failed !== this.current) return;
+    const { endpoint } = this.current;
+    this.endpoints.leave(endpoint, "refusal");
+    if (this.endpoints.current !== endpoint) this.drain();
   }
 
   /** Gives up the connection, and lets its requests complete. */

@@ -9,6 +9,7 @@ import { MAX_TIMER_MS } from "./arguments.js";
 import type { Endpoint, Fault } from "./endpoints.js";
 import { errorOf, hasCode, isTransient, SierraError } from "./errors.js";
 import type { Command, Reply } from "./protocol.js";
+import type { Caller, Link } from "./transport.js";
 
 /** A node counts as silent if a caller gives up after this time without any reply. */
 const SUSPICIOUS_SILENCE_MS = 1500;
@@ -18,12 +19,8 @@ const COMMAND_OPTIONS = {
   timeout: undefined, // would drop single commands from a transaction
 };
 
-interface Caller {
-  readonly hasEnded: boolean;
-}
-
 /** One socket, shared by concurrent requests. Keeps the process alive only during a request. */
-export class Connection {
+export class Connection implements Link {
   /** Settles when the login has succeeded or failed. */
   readonly opened: Promise<void>;
   /** Whether writes can follow MULTI without a test that the server accepts MULTI. */

@@ -1,12 +1,12 @@
 import { Call } from "./call.js";
 import { Channel } from "./channel.js";
-import type { Connection } from "./connection.js";
 import type { Endpoints } from "./endpoints.js";
 import { RetryTimeoutError } from "./errors.js";
 import { decodeEvents, type Event, FEED_FIELDS, type NewEvent, type Row } from "./events.js";
 import type { Parser } from "./json.js";
 import { type Command, field, type Reply } from "./protocol.js";
 import { onAbort } from "./signals.js";
+import type { Link } from "./transport.js";
 
 const BLOCK_MS = 500;
 
@@ -84,7 +84,7 @@ export class Poller<E extends NewEvent> {
   /** Repeats an EFEED until it returns a page. Returns undefined once the signal has aborted. */
   async poll(
     signal: AbortSignal,
-    send: (connection: Connection) => Promise<Reply[]>,
+    send: (connection: Link) => Promise<Reply[]>,
   ): Promise<Page<E> | undefined> {
     const call = new Call(this.channel, signal);
     try {

@@ -18,6 +18,7 @@ export type { Event, NewEvent } from "./events.js";
 export type { FeedOptions, FollowOptions, Page } from "./feed.js";
 export type { Evolve, TransactionFoldOptions } from "./fold.js";
 export type { Parser, Stored } from "./json.js";
+export { MemoryStore } from "./memory/store.js";
 export type { Database } from "./projection/database.js";
 export type { PostgresClient, PostgresPool } from "./projection/postgres-driver.js";
 export type { ProjectOptions } from "./projection/projection.js";

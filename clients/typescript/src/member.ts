@@ -1,6 +1,5 @@
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
-import type { Connection } from "./connection.js";
 import { hasCode } from "./errors.js";
 import {
   awaitEvents,
@@ -11,6 +10,7 @@ import {
 } from "./feed.js";
 import type { Command, Reply } from "./protocol.js";
 import { type Rejection, rejectionArguments } from "./rejections.js";
+import type { Link } from "./transport.js";
 
 /** The server's limit of held streams in one poll. */
 export const MAX_HOLDS = 1000;
@@ -57,7 +57,7 @@ export class Member {
   }
 
   poll(
-    connection: Connection,
+    connection: Link,
     count: number,
     holds: readonly Hold[],
     settlement?: Settlement,
@@ -67,21 +67,17 @@ export class Member {
     return this.send(connection, [...words, "COUNT", `${count}`, ...waiting], settlement);
   }
 
-  leave(connection: Connection, settlement?: Settlement): Promise<Reply[]> {
+  leave(connection: Link, settlement?: Settlement): Promise<Reply[]> {
     return this.send(connection, ["LEAVE"], settlement);
   }
 
   /** Protects the current page from timeouts. Returns false if the membership has ended. */
-  async extend(connection: Connection, ms: number): Promise<boolean> {
+  async extend(connection: Link, ms: number): Promise<boolean> {
     const [reply] = await connection.send([["EGROUP", this.group, "EXTEND", this.name, `${ms}`]]);
     return Boolean(reply);
   }
 
-  private async send(
-    connection: Connection,
-    action: Command,
-    settlement?: Settlement,
-  ): Promise<Reply[]> {
+  private async send(connection: Link, action: Command, settlement?: Settlement): Promise<Reply[]> {
     let canRelease = true;
     for (;;) {
       try {
@@ -117,7 +113,7 @@ export class Member {
     return [...words, ...action, ...this.selection];
   }
 
-  private async createGroupIfMissing(connection: Connection): Promise<void> {
+  private async createGroupIfMissing(connection: Link): Promise<void> {
     try {
       await this.extend(connection, 1); // needs no permission that a member lacks
     } catch (error) {

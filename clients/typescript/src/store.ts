@@ -11,6 +11,7 @@ import { type Evolve, foldStream, type TransactionFoldOptions } from "./fold.js"
 import type { Handler } from "./handlers.js";
 import { type Range, readHistory } from "./history.js";
 import { parse, type Parser, type Stored } from "./json.js";
+import { MemoryTransport } from "./memory/transport.js";
 import type { Database } from "./projection/database.js";
 import { isDiverged } from "./projection/divergence.js";
 import type { PostgresClient, PostgresPool } from "./projection/postgres-driver.js";
@@ -22,6 +23,7 @@ import { field } from "./protocol.js";
 import { RequestKey } from "./receipt.js";
 import { LinkedController } from "./signals.js";
 import type { SnapshotContext } from "./snapshots.js";
+import type { Transport } from "./transport.js";
 import { Worker, type WorkOptions } from "./worker.js";
 
 const DEFAULT_TIMEOUT_MS = 30_000;
@@ -65,7 +67,7 @@ export type StoredResult<T> = T extends void ? null : Stored<T>;
 
 /** An event store. `E` is the union of the application's event types. */
 export class Store<E extends NewEvent = NewEvent> {
-  private readonly channel: Channel;
+  private readonly channel: Transport;
   private readonly ownsChannel: boolean;
   private readonly parser: Parser;
   private readonly runningCalls = new Set<Call>();
@@ -87,7 +89,7 @@ export class Store<E extends NewEvent = NewEvent> {
     urls: string | readonly string[],
     options: ConnectOptions = {},
   ): Promise<Store<E>> {
-    const store = new Store<E>(Endpoints.fromUrls([urls].flat(), options), options);
+    const store = new Store<E>(new Channel(Endpoints.fromUrls([urls].flat(), options)), options);
     try {
       await store.withCall(options, (call) => call.request((connection) => connection.opened));
       return store;
@@ -100,10 +102,11 @@ export class Store<E extends NewEvent = NewEvent> {
   /** Copies the address, login and TLS settings of a node-redis client, and connects on demand. */
   constructor(redis: RedisClient, options?: StoreOptions);
   /** @internal */
-  constructor(endpoints: Endpoints, options: StoreOptions);
-  constructor(source: RedisClient | Endpoints, options: StoreOptions = {}) {
-    this.channel = source instanceof Endpoints ? new Channel(source) : Channel.of(source);
-    this.ownsChannel = source instanceof Endpoints;
+  constructor(transport: Transport, options: StoreOptions);
+  constructor(source: RedisClient | Transport, options: StoreOptions = {}) {
+    const isTransport = source instanceof Channel || source instanceof MemoryTransport;
+    this.channel = isTransport ? source : Channel.of(source as RedisClient);
+    this.ownsChannel = isTransport;
     this.parser = options.parse ?? parse;
   }
 
@@ -209,7 +212,7 @@ export class Store<E extends NewEvent = NewEvent> {
     this.checkOpen();
     const stop = new LinkedController(this.closing.signal, options.signal);
     try {
-      yield* followFeed(this.newPoller(), String(token ?? ""), options, stop.signal);
+      yield* followFeed(this.newPoller("follow"), String(token ?? ""), options, stop.signal);
     } finally {
       stop.unlink();
     }
@@ -232,7 +235,7 @@ export class Store<E extends NewEvent = NewEvent> {
   ): Promise<void>;
   async project(name: string, db: Database, options: ProjectOptions<E, never>): Promise<void> {
     return this.runConsumer(options.signal, ({ signal }) =>
-      new Projection(this.newPoller<NewEvent>(), name, db, options, signal).run(),
+      new Projection(this.newPoller<NewEvent>("project"), name, db, options, signal).run(),
     );
   }
 
@@ -241,12 +244,13 @@ export class Store<E extends NewEvent = NewEvent> {
    * projection can run in another process. After a decision that has appended nothing, waits for
    * the events that the decision has read. Throws `DivergedError` after a restore of the store.
    */
-  waitFor(
+  async waitFor(
     name: string,
     db: Database,
     outcome: WaitTarget,
     options: WaitOptions = {},
   ): Promise<void> {
+    this.channel.requireServer("waitFor");
     return waitForReadModel(this.checkDivergence, name, db, outcome, options);
   }
 
@@ -267,12 +271,13 @@ export class Store<E extends NewEvent = NewEvent> {
     clear: (db: Client) => unknown,
     options?: ResetOptions,
   ): Promise<void>;
-  reset(
+  async reset(
     name: string,
     db: Database,
     clear: (db: never) => unknown,
     options: ResetOptions = {},
   ): Promise<void> {
+    this.channel.requireServer("reset");
     return resetReadModel(name, db, clear as (db: unknown) => unknown, options);
   }
 
@@ -333,7 +338,7 @@ export class Store<E extends NewEvent = NewEvent> {
     options: WorkOptions = {},
   ): Promise<void> {
     return this.runConsumer(options.signal, (stop) =>
-      new Worker(this.newPoller(), String(group), handler, options, stop).run(),
+      new Worker(this.newPoller("work"), String(group), handler, options, stop).run(),
     );
   }
 
@@ -370,8 +375,8 @@ export class Store<E extends NewEvent = NewEvent> {
     }
   }
 
-  private newPoller<T extends NewEvent = E>(): Poller<T> {
-    return new Poller(this.channel.endpoints, this.parser);
+  private newPoller<T extends NewEvent = E>(method: string): Poller<T> {
+    return new Poller(this.channel.requireServer(method), this.parser);
   }
 
   private checkOpen(): void {

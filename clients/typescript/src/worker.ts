@@ -1,7 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { checkCount, checkTimeout } from "./arguments.js";
 import { Call } from "./call.js";
-import type { Connection } from "./connection.js";
 import { Dispatcher } from "./dispatcher.js";
 import { hasCode, RetryTimeoutError } from "./errors.js";
 import type { NewEvent } from "./events.js";
@@ -12,6 +11,7 @@ import { type Hold, HoldUnsupported, MAX_HOLDS, Member, type MemberOptions } fro
 import type { Rejection } from "./rejections.js";
 import { Shortcut } from "./shortcut.js";
 import { abortAfter } from "./signals.js";
+import type { Link } from "./transport.js";
 
 const MIN_PAGE_SIZE = 100;
 const EXTENSION_INTERVAL_MS = 1000;
@@ -194,7 +194,7 @@ export class Worker<E extends NewEvent> {
   }
 
   private async leave(): Promise<void> {
-    const send = (connection: Connection) =>
+    const send = (connection: Link) =>
       this.member.leave(connection, this.settlement).catch((error: unknown) => {
         if (!this.settlement || !hasCode(error, "INVALIDARG", "READERR")) throw error;
         console.warn("sierradb: leaving the group without settling the last page:", error.message);

@@ -1,7 +1,7 @@
 // Compiled by run-all, but never run.
 import type { DatabaseSync } from "node:sqlite";
 import type { Client, Pool, PoolClient } from "pg";
-import type { Event, Store, Transaction } from "sierradb";
+import { type Event, MemoryStore, type Store, type Transaction } from "sierradb";
 
 type Order = { name: "Placed"; data: { total: number } } | { name: "Paid"; data: string };
 
@@ -10,6 +10,22 @@ export async function results(store: Store<Order>): Promise<[Date, string, null]
   const withKey = await store.execute(() => ({ at: new Date() }), { key: "request" });
   const empty = await store.execute(async () => {}, { key: "request" });
   return [withoutKey.result.at, withKey.result.at, empty.result];
+}
+
+export async function folds(): Promise<[number, { total: number } | null]> {
+  const store: Store<Order> = new MemoryStore<Order>();
+  const latest = (order: { total: number } | null, event: Event<Order>) =>
+    event.name === "Placed" ? event.data : order;
+  // @ts-expect-error: evolve must be synchronous
+  await store.fold("order", 0, async (count: number) => count + 1);
+  return [
+    await store.fold(
+      "order",
+      0,
+      (sum, event) => sum + (event.name === "Placed" ? event.data.total : 0),
+    ),
+    await store.decide((tx) => tx.fold("order", null, latest, { snapshots: { every: 10 } })),
+  ];
 }
 
 export function appends(tx: Transaction<Order>): void {

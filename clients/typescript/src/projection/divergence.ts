@@ -1,11 +1,11 @@
 import { Call } from "../call.js";
-import type { Channel } from "../channel.js";
 import { hasCode } from "../errors.js";
 import { limits } from "./limits.js";
 import { filterVersionOf } from "./token.js";
+import type { Transport } from "../transport.js";
 
 /** Returns true if the store reports that it lacks events that a token has passed. Never throws. */
-export async function isDiverged(channel: Channel, token: string): Promise<boolean> {
+export async function isDiverged(channel: Transport, token: string): Promise<boolean> {
   const { divergenceCheck } = channel.shortcuts;
   if (!divergenceCheck.isAvailable) return false;
   // With a higher version, the server accepts the token of any filter.
