@@ -18,5 +18,6 @@ def require_function(function: object, expectation: str, *, is_async: bool) -> N
 
 
 def failure_of(name: str, step: str, error: Exception, event: Event | None = None) -> ProjectionError:
-    hint = f" ({TRANSACTION_RULE})" if str(error).startswith(_PREVENTED_BY_SQLITE) else ""
+    reason = getattr(error, "orig", error)  # SQLAlchemy wraps the driver's error
+    hint = f" ({TRANSACTION_RULE})" if str(reason).startswith(_PREVENTED_BY_SQLITE) else ""
     return ProjectionError(f"PROJECTION the read model {name!r} cannot {step}: {error!r}{hint}", event)

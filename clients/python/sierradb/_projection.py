@@ -246,7 +246,7 @@ class Projection:
 
     async def _call_handlers(self, progress: Progress, events: list[Event]) -> None:
         session, is_stopped = progress.dialect.session, self._is_stopped
-        connection, handler, on_deletion = session.connection, self._options.handler, self._options.on_deletion
+        connection, handler, on_deletion = session.handler_argument(), self._options.handler, self._options.on_deletion
         names = as_sequence(self._options.filter.names) if on_deletion else ()  # `feed_filter` may have added names
         plain_type: type = type(None)  # inspecting every result would cost as much as an insert into SQLite
         for event in events:
@@ -265,7 +265,7 @@ class Projection:
                     result = await self._pool.result_of(result)
                     refuse_generator(result)
                     plain_type = type(result)
-                session.check_transaction()
+                await session.finish_call()
             except Exception as error:
                 step = f"apply {event.name}, version {event.version} of {event.stream!r}"
                 raise failure_of(self._name, step, error, event) from error

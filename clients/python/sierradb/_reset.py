@@ -65,8 +65,8 @@ class Reset:
     async def _run_clear(self, dialect: Dialect) -> None:
         async with dialect.running_handlers():
             with self._watch.watching(dialect):
-                refuse_generator(await self._pool.result_of(self._clear(dialect.session.connection)))
-                dialect.session.check_transaction()
+                refuse_generator(await self._pool.result_of(self._clear(dialect.session.handler_argument())))
+                await dialect.session.finish_call()
 
     def _missing(self, reason: str) -> ProjectionError:
         return ProjectionError(

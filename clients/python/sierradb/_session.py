@@ -60,6 +60,14 @@ class Session(ABC):
     def check_transaction(self) -> None:
         """Raises an error if a handler has broken the transaction."""
 
+    def handler_argument(self) -> Db:
+        """Returns what the application's code receives in the current transaction."""
+        return self.connection
+
+    async def finish_call(self) -> None:
+        """Follows each call of the application's code."""
+        self.check_transaction()
+
     def sql_state(self, error: BaseException) -> str:
         """Returns the SQLSTATE of a driver's error, or an empty string."""
         return ""
