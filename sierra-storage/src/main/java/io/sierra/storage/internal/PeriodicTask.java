@@ -1,9 +1,9 @@
 package io.sierra.storage.internal;
 
 import java.time.Duration;
-import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +22,7 @@ public final class PeriodicTask {
     private final Duration interval;
     private final CountDownLatch stopRequested = new CountDownLatch(1);
     private final Semaphore wakeUps = new Semaphore(0);
-    private final List<CompletableFuture<Void>> idleWaiters = new CopyOnWriteArrayList<>();
+    private final Queue<CompletableFuture<Void>> idleWaiters = new ConcurrentLinkedQueue<>();
     private final Thread thread;
     private long busySinceNanos = System.nanoTime();
 
@@ -60,11 +60,10 @@ public final class PeriodicTask {
     private void run(BooleanSupplier step, Runnable finalStep) {
         boolean isRunning = true;
         while (isRunning) {
-            List<CompletableFuture<Void>> earlier = List.copyOf(idleWaiters);
+            int earlierWaiters = idleWaiters.size();
             boolean hasMore = step.getAsBoolean();
-            if (!hasMore) {
-                idleWaiters.removeAll(earlier);
-                earlier.forEach(waiter -> waiter.complete(null));
+            for (int i = 0; !hasMore && i < earlierWaiters; i++) {
+                idleWaiters.remove().complete(null);
             }
             isRunning = hasMore ? throttle() : awaitNextStep();
         }
