@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -137,7 +138,9 @@ public final class FormerReplicas {
     }
 
     /**
-     * Fetches and applies new tombstones for one partition that the store {@link #has}.
+     * Fetches and applies new tombstones for one partition that the store {@link #has}. Fetches
+     * only as many as fit into the heap, because a joining member lacks every tombstone ever
+     * written.
      *
      * @param end exclusive end of the committed sequences to search for tombstones
      * @throws IOException if tombstones before {@code end} may remain unapplied
@@ -148,9 +151,7 @@ public final class FormerReplicas {
                 Math.max(
                         progressOf(bucket).followed.getOrDefault(partitionId, 0L),
                         bucket.nextErasure(partitionId));
-        // Files must not change until the store has adopted the feature from the other nodes.
-        boolean mayFollow = Features.hasOrders(store.features());
-        List<Long> skipped = new ArrayList<>();
+        List<String> obstacles = new ArrayList<>();
         var _ =
                 reader.scanStream(
                         Erasure.STREAM,
@@ -159,18 +160,23 @@ public final class FormerReplicas {
                         Long.MAX_VALUE,
                         end,
                         event -> {
-                            if (mayFollow) {
-                                follow(event, bucket);
-                            } else {
-                                skipped.add(event.streamVersion());
-                            }
-                            return mayFollow;
+                            obstacleIn(bucket)
+                                    .ifPresentOrElse(obstacles::add, () -> follow(event, bucket));
+                            return obstacles.isEmpty();
                         });
-        if (!skipped.isEmpty()) {
-            throw new IOException(
-                    "cannot apply tombstones: this node has not received the store feature that"
-                            + " enables them");
+        if (!obstacles.isEmpty()) {
+            throw new IOException("cannot apply tombstones: " + obstacles.getFirst());
         }
+    }
+
+    private Optional<String> obstacleIn(BucketStore bucket) {
+        // Files must not change until the store has adopted the feature from the other nodes.
+        if (!Features.hasOrders(store.features())) {
+            return Optional.of("this node has not received the store feature that enables them");
+        }
+        return bucket.hasExcessTombstones()
+                ? Optional.of("compaction must first make room in this node's heap")
+                : Optional.empty();
     }
 
     private void follow(EventView tombstone, BucketStore bucket) {

@@ -28,6 +28,7 @@ import io.sierra.storage.repair.RepairPlanner;
 import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.FrameWalk;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -138,6 +139,53 @@ final class FormerReplicasTest {
             var _ = RepairRun.carryOut(files, plan, now, _ -> {});
         }
         return disk.copy();
+    }
+
+    @Test
+    void tombstonesThatExceedTheHeap_areFetchedAsCompactionMakesRoom() throws Exception {
+        int count = 40;
+        try (EventStore own = openWithRoomForFewTombstones();
+                EventStore others = EventStore.open(new MemoryDevice(), OPTIONS)) {
+            for (int version = 0; version < count; version++) {
+                append(own, "Registered");
+                append(others, "Registered");
+            }
+            for (int version = 0; version < count; version++) {
+                assertThat(others.erase(PERSON, version, version)).isOne();
+            }
+            own.addFeature(Features.ERASURES);
+            nodes.add(node(0, own, new PartitionTable(1)));
+            nodes.add(node(1, others, new PartitionTable(1)));
+            MessageWriter metadata = new MessageWriter(1).code(MessageKinds.METADATA);
+            new PartitionMetadata(0, 1, 1025, 1, 2 * count, 2 * count, List.of(1)).write(metadata);
+            nodes.getFirst().onMessage(1, metadata.toBytes());
+            FormerReplicas copies = new FormerReplicas(own, nodes.getFirst());
+
+            assertThatThrownBy(() -> copies.followErasures(0, 2 * count))
+                    .hasMessageContaining("must first make room");
+
+            TestCluster.await("all erasures apply", () -> isAllErasedAfterFetch(own, copies));
+            nodes.forEach(RemotePartitions::close);
+        }
+    }
+
+    private static boolean isAllErasedAfterFetch(EventStore store, FormerReplicas copies) {
+        try {
+            copies.followErasures();
+            store.eraseWhatIsDue();
+            return readableVersions(store).isEmpty();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static EventStore openWithRoomForFewTombstones() throws IOException {
+        System.setProperty("sierra.tombstoneBytes", "10000");
+        try {
+            return EventStore.open(new MemoryDevice(), OPTIONS.withEraseDelayMillis(0));
+        } finally {
+            System.clearProperty("sierra.tombstoneBytes");
+        }
     }
 
     /** The other replicas have erased a different event at the same sequence. */
