@@ -9,6 +9,8 @@
 //   - [Store.Follow] yields the events of all streams.
 //   - [Store.Work] handles events as a member of a consumer group.
 //
+// The package sierradbtest has an in-memory store for tests.
+//
 // # Retries
 //
 // A call retries temporary failures on the next node until its context ends, so give each context a deadline. A retry

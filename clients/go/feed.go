@@ -87,6 +87,10 @@ func (s *Store) Follow(ctx context.Context, token string, filter Filter) iter.Se
 // FollowWith is like [Store.Follow], with options.
 func (s *Store) FollowWith(ctx context.Context, token string, options FollowOptions) iter.Seq2[*Page, error] {
 	return func(yield func(*Page, error) bool) {
+		if err := s.requireServer("Follow"); err != nil {
+			yield(nil, err)
+			return
+		}
 		pages := newFeed(s, options)
 		defer pages.close()
 

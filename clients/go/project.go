@@ -78,6 +78,9 @@ func (o ProjectOptions) feedFilter() Filter {
 func (s *Store) Project(
 	ctx context.Context, name string, db *sql.DB, options ProjectOptions, handler ProjectHandler,
 ) error {
+	if err := s.requireServer("Project"); err != nil {
+		return err
+	}
 	if name == "" || db == nil || handler == nil {
 		return invalidArgument("Project needs a name, a database and a handler")
 	}

@@ -27,6 +27,9 @@ func (s *Store) Reset(ctx context.Context, name string, db *sql.DB, clear ClearF
 
 // ResetWith is like [Store.Reset], with options.
 func (s *Store) ResetWith(ctx context.Context, name string, db *sql.DB, options ResetOptions, clear ClearFunc) error {
+	if err := s.requireServer("Reset"); err != nil {
+		return err
+	}
 	if name == "" || db == nil || clear == nil {
 		return invalidArgument("Reset needs a name, a database and a function that empties the read model")
 	}

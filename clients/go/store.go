@@ -20,6 +20,8 @@ type Store struct {
 	lifetime context.Context // ends with Close
 	end      context.CancelFunc
 	workers  *workerRegistry
+
+	isInMemory bool
 }
 
 // Connect returns a store for one or more nodes of a cluster. The store connects on first use, and moves to the next

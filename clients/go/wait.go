@@ -50,6 +50,9 @@ func (s *Store) WaitFor(ctx context.Context, name string, db *sql.DB, position P
 // WaitForWith returns [ErrReadModelTimeout] at the context's deadline, or after five seconds if the context has none.
 // It returns [ErrDiverged] if the store no longer has the events that the read model has passed.
 func (s *Store) WaitForWith(ctx context.Context, name string, db *sql.DB, target WaitTarget, options WaitOptions) error {
+	if err := s.requireServer("WaitFor"); err != nil {
+		return err
+	}
 	if name == "" || db == nil || target == nil {
 		return invalidArgument("WaitFor needs a name, a database, and an outcome or its position")
 	}

@@ -85,6 +85,9 @@ func (s *Store) Work(
 func (s *Store) WorkWith(
 	ctx context.Context, group string, options WorkOptions, handler func(context.Context, Event) error,
 ) error {
+	if err := s.requireServer("Work"); err != nil {
+		return err
+	}
 	if handler == nil {
 		return invalidArgument("a worker needs a handler")
 	}
