@@ -18,6 +18,7 @@ from ._errors import (
 )
 from ._events import Event, NewEvent
 from ._feed import Delay, Filter, Page, Park
+from ._snapshots import Snapshots
 from ._store import Store
 from ._transaction import AsyncTransaction, Transaction
 
@@ -39,6 +40,7 @@ __all__ = [
     "ReadModelTimeoutError",
     "RetryTimeoutError",
     "SierraError",
+    "Snapshots",
     "Store",
     "SupersededError",
     "Transaction",

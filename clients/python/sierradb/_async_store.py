@@ -14,6 +14,7 @@ from ._decision import Execution, Outcome
 from ._endpoint import Endpoint
 from ._events import Event, NewEvent
 from ._feed import ALL_EVENTS, Filter, Follower, Page, Start
+from ._fold import Evolve, Fold
 from ._json import Json
 from ._member import Handler, Member, WorkOptions, require_handler
 from ._projection import Projection, ProjectionHandler, ProjectOptions
@@ -21,6 +22,7 @@ from ._read_model_wait import ReadModelWait
 from ._reads import Range
 from ._reset import Reset
 from ._session import Db
+from ._snapshots import Snapshots
 from ._transaction import AsyncTransaction, run_async_decision
 
 P = ParamSpec("P")
@@ -65,6 +67,18 @@ class AsyncStore(BaseStore):
     async def read_many(self, *streams: str) -> list[list[Event]]:
         """Reads several streams in one round trip. Only a decision sees all its streams at the same instant."""
         return await _reads.read(self._new_call(), [Range.of(stream) for stream in streams])
+
+    async def fold(
+        self,
+        stream: str,
+        initial: T,
+        evolve: Evolve[T],
+        *,
+        snapshots: Snapshots | None = None,
+        allow_trimmed: bool = False,
+    ) -> T:
+        """Returns the state after a stream's events, which are read page by page. See `Store.fold`."""
+        return await Fold(stream, initial, evolve, snapshots, allow_trimmed).run(self._new_call())
 
     async def erase(self, stream: str) -> int:
         """Permanently erases the contents of a stream's events and snapshots, and returns the number of events."""

@@ -65,7 +65,7 @@ class AsyncWorker(BaseWorker):
     async def _handle(self, event: Event) -> None:
         try:
             with self._time_limit(), _cancel_after(self._member.options.timeout):
-                result = await resolve(self._handler(event))
+                result = await resolve(self._call_handler(event))
         except (Exception, asyncio.CancelledError) as error:
             if isinstance(error, asyncio.CancelledError):
                 await asyncio.sleep(0)  # asyncio.run cancels all tasks at once, and the worker may notice last

@@ -3,13 +3,17 @@
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
+from typing import TypeVar
 
 from ._call import Call, log
 from ._errors import SierraError, TrimmedError, WrongVersionError
 from ._events import Event, NewEvent, reparse
+from ._fold import Fold, Overtaken
 from ._protocol import EMPTY, Command
 from ._reads import History, Range, current_versions, load
 from ._writes import Appended, Write, commit, condition, try_append_many
+
+T = TypeVar("T")
 
 
 class Attempt:
@@ -22,6 +26,7 @@ class Attempt:
         self._metadata = metadata
         self._earlier = earlier
         self._histories: dict[Range, History] = {}
+        self._folded: list[Event] = []  # the newest event of each fold
         self._versions: dict[str, int] = {}
         self._existing: set[str] = set()
         self._partition_key: bytes | None = None  # of the stream that was read last
@@ -48,8 +53,19 @@ class Attempt:
         ]
         await load(self._call, missing)
         for history in missing:
-            self._record(history)
+            self._histories[history.range] = history
+            self._pin(history)
         return [self._events(wanted, allow_trimmed) for wanted in ranges]
+
+    async def fold(self, fold: Fold[T]) -> T:
+        try:
+            return await fold.run(self._call, self._versions.get(fold.stream), self._pin)
+        except Overtaken:
+            self._is_consistent = False
+            raise
+        finally:
+            if fold.newest:
+                self._folded.append(fold.newest)
 
     def append(self, stream: str, events: Sequence[NewEvent]) -> None:
         self._writes += [Write.append(stream, event, self._metadata) for event in events]
@@ -70,10 +86,9 @@ class Attempt:
     def read_positions(self) -> dict[int, int]:
         """Returns the sequence of the newest event that was read in each partition."""
         positions: dict[int, int] = {}
-        for history in self._histories.values():
-            if history.events:
-                newest = history.events[-1]
-                positions[newest.partition] = max(newest.sequence, positions.get(newest.partition, 0))
+        read = [history.events[-1] for history in self._histories.values() if history.events]
+        for newest in read + self._folded:
+            positions[newest.partition] = max(newest.sequence, positions.get(newest.partition, 0))
         return positions
 
     async def pin_versions(self) -> dict[str, int]:
@@ -121,9 +136,9 @@ class Attempt:
                     return appended
         return await commit(self._call, self._checks(), self._writes, self._versions)
 
-    def _record(self, history: History) -> None:
+    def _pin(self, history: History) -> None:
+        """Makes the commit depend on the version and the existence of a stream."""
         stream = history.range.stream
-        self._histories[history.range] = history
         self._partition_key = history.partition_key
         if self._versions.setdefault(stream, history.version) != history.version:
             self._is_consistent = False  # concurrent reads of the stream have seen different versions

@@ -11,6 +11,7 @@ from ._deadline import STOP_POLL_SECONDS, Deadline
 from ._events import Event
 from ._member import Handler, Member
 from ._pool import Pool
+from ._snapshots import is_snapshot
 
 _CLEANUP_SECONDS = 2  # for the handlers that were interrupted
 
@@ -69,6 +70,9 @@ class BaseWorker(ABC):
 
     def _begin(self) -> Event | None:
         return None if self._member.is_stopped() else self._schedule.begin()
+
+    def _call_handler(self, event: Event) -> object:
+        return None if is_snapshot(event) else self._handler(event)
 
     @contextmanager
     def _time_limit(self) -> Iterator[None]:

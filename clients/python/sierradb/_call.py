@@ -2,7 +2,8 @@
 
 import logging
 import random
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from time import monotonic
 
 import redis
@@ -39,6 +40,19 @@ class Call:
         self._backoff = _FIRST_BACKOFF_SECONDS
         self._next_node: int | None = None
         self._unresolved_writes = 0  # the attempts of the current write that may be stored
+
+    @property
+    def snapshot_warnings(self) -> dict[str, object]:
+        return self._pool.snapshot_warnings
+
+    @contextmanager
+    def aside(self, seconds: float) -> Iterator["Call"]:
+        """Yields a call for optional work, whose time and whose unknown outcomes do not count for this call."""
+        began_at = monotonic()
+        try:
+            yield Call(self._pool, Deadline(seconds))
+        finally:
+            self._deadline.extend(monotonic() - began_at)
 
     async def send(self, commands: Sequence[Command], *, is_write: bool = False) -> list[Reply]:
         """Pipelines idempotent commands. Returns their replies, or raises the first error that no retry has cured."""

@@ -7,7 +7,7 @@ from typing import Generic, TypeVar
 from ._attempt import Attempt
 from ._call import Call
 from ._errors import KeyReusedError, RetryTimeoutError, SierraError
-from ._events import Event, NewEvent
+from ._events import ERASED, Event, NewEvent
 from ._json import Json, parse, serialize
 from ._reads import Range
 from ._turns import Contender
@@ -115,7 +115,7 @@ class Execution:
         )
 
     def _outcome_of(self, receipt: Event) -> Outcome[Json]:
-        if receipt.name == "$erased":
+        if receipt.name == ERASED:
             raise SierraError(f"ERASED the request {self._key} was completed, but its result is erased")
         if receipt.name != RECEIPT:
             raise SierraError(f"INVALIDARG {self._key} has other events: give each request a stream of its own")

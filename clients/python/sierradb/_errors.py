@@ -31,7 +31,7 @@ class DivergedError(SierraError):
 
 
 class TrimmedError(SierraError):
-    """A decision has read a range of a stream that lacks some of its events."""
+    """A decision or a fold has read a range of a stream that lacks some of its events."""
 
 
 class DiskFullError(SierraError):

@@ -1,16 +1,15 @@
 """Distinguishes the application's events from the records of the server and the clients."""
 
 from ._decision import RECEIPT
-from ._events import Event
+from ._events import ERASED, Event
 
 TOMBSTONES = "$erased"
 DELETIONS = ("StreamErased", "StreamTrimmed")
 
-_ERASED = "$erased"
 _SYSTEM_STREAMS = (TOMBSTONES, "$users", "$retention")
 _SYSTEM_PREFIXES = ("$group-", "$processor-", "$pending-")
 _DEADLINE_PREFIX = "$deadline-"  # applications may also have such streams
-_RECORD_NAMES = frozenset((_ERASED, RECEIPT, "DeadlineSet", "DeadlineCancelled"))
+_RECORD_NAMES = frozenset((ERASED, RECEIPT, "DeadlineSet", "DeadlineCancelled"))
 
 
 def is_application_stream(stream: str) -> bool:
@@ -38,7 +37,7 @@ def is_deletion(event: Event) -> bool:
 def _is_record(event: Event) -> bool:
     if event.name == RECEIPT:
         return _has_shape_of_receipt(event)
-    return event.name == _ERASED or event.stream.startswith(_DEADLINE_PREFIX)
+    return event.name == ERASED or event.stream.startswith(_DEADLINE_PREFIX)
 
 
 def _has_shape_of_receipt(event: Event) -> bool:

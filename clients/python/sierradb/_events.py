@@ -11,6 +11,7 @@ from ._json import Json, parse
 T = TypeVar("T")
 
 EPOCH = datetime.fromtimestamp(0, timezone.utc)
+ERASED = "$erased"  # the name of an erased event
 ROW_FIELDS = (
     b"event_id",
     b"timestamp",

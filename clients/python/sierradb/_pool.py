@@ -52,6 +52,7 @@ class Pool(ABC):
         self.consistent_scan = Shortcut()
         self.append_many = Shortcut()
         self.divergence_check = Shortcut()
+        self.snapshot_warnings: dict[str, object] = {}  # by cause
         self._slot_count = min(endpoints[0].max_connections, _MAX_SLOTS)
         self._owner: object = None
         self._idle: list[list[Connection]] = []

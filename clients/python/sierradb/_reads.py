@@ -69,6 +69,20 @@ class History:
         self._needs_generation = self._is_reusing or wanted.after != EMPTY or wanted.last is not None
 
     @property
+    def stream(self) -> str:
+        return _as_text(self.range.stream)
+
+    @property
+    def length(self) -> int:
+        """The number of versions since the stream's last deletion."""
+        return self.version + 1 - self._generation.begins
+
+    @property
+    def is_untrimmed(self) -> bool:
+        """Whether the stream still has its first event, in the range or not."""
+        return self._generation.first == self._generation.begins
+
+    @property
     def exists(self) -> bool:
         """Whether the stream has any event, in the range or not."""
         return self._generation.first is not None
@@ -171,6 +185,36 @@ class History:
 
     def _start(self) -> int:
         return max(self.range.start(self.version), self._generation.begins)
+
+
+class HistoryPage(History):
+    """The events after a version that fit into one reply."""
+
+    def __init__(self, stream: str, after: int, version: int | None) -> None:
+        super().__init__(Range(stream, after), version=version)
+        self.is_last = True
+        self._needs_generation = True
+
+    @property
+    def is_complete(self) -> bool:
+        end = self.version if self.is_last else self.events[-1].version
+        return len(self.events) > end - self._start()
+
+    @property
+    def is_overtaken(self) -> bool:
+        """Whether a trim or a deletion has removed the start of the range."""
+        begins, first = self._generation
+        return begins > self.range.after or first is None or first > self.range.after + 1
+
+    def _receive_page(self, events: list[Event], reply: dict[bytes, Reply], *, has_more: bool) -> None:
+        super()._receive_page(events, reply, has_more=has_more)
+        if self.is_loaded:
+            return
+        if self.is_lagging or (self.events and self.events[0].version < (self._generation.first or 0)):
+            self.events = []  # the scan is stale, so the next request repeats it
+        elif self.events:
+            self.is_last = False
+            self.is_loaded = True
 
 
 def _as_text(stream: str | bytes | int) -> str:

@@ -15,6 +15,7 @@ from ._decision import Execution, Outcome
 from ._endpoint import Endpoint
 from ._events import Event, NewEvent
 from ._feed import ALL_EVENTS, Filter, Follower, Page, Start
+from ._fold import Evolve, Fold
 from ._json import Json
 from ._member import Handler, Member, WorkOptions, require_handler
 from ._projection import Projection, ProjectionHandler, ProjectOptions
@@ -22,6 +23,7 @@ from ._read_model_wait import ReadModelWait
 from ._reads import Range
 from ._reset import Reset
 from ._session import Db
+from ._snapshots import Snapshots
 from ._transaction import Transaction
 from ._worker import Worker
 
@@ -73,6 +75,29 @@ class Store(BaseStore):
     def read_many(self, *streams: str) -> list[list[Event]]:
         """Reads several streams in one round trip. Only a decision sees all its streams at the same instant."""
         return run(_reads.read(self._new_call(), [Range.of(stream) for stream in streams]))
+
+    def fold(
+        self,
+        stream: str,
+        initial: T,
+        evolve: Evolve[T],
+        *,
+        snapshots: Snapshots | None = None,
+        allow_trimmed: bool = False,
+    ) -> T:
+        """Returns the state after a stream's events, which are read page by page.
+
+        Args:
+            initial: The state of an empty stream. Pass a new object if `evolve` changes its argument.
+            evolve: Returns the next state for a state and an event, and depends on nothing else. The function must
+                also accept erased events, whose name is `$erased`.
+            snapshots: Caches the state in the stream `<stream>~`. A failure to do so is only a warning.
+            allow_trimmed: Folds the remaining events instead of raising `TrimmedError`.
+
+        Raises:
+            TrimmedError: The stream lacks events, or was trimmed or deleted during the fold.
+        """
+        return run(Fold(stream, initial, evolve, snapshots, allow_trimmed).run(self._new_call()))
 
     def erase(self, stream: str) -> int:
         """Permanently erases the contents of a stream's events and snapshots, and returns the number of events."""

@@ -10,7 +10,9 @@ from ._attempt import Attempt
 from ._blocking import resolve, run
 from ._errors import SierraError
 from ._events import Event, NewEvent
+from ._fold import Evolve, Fold
 from ._reads import Range
+from ._snapshots import Snapshots
 
 T = TypeVar("T")
 
@@ -64,9 +66,21 @@ class Transaction(_BaseTransaction):
         """Reads several streams in one round trip, and returns the events of each."""
         return run(self._attempt.read([Range.of(stream) for stream in streams], allow_trimmed))
 
+    def fold(
+        self,
+        stream: str,
+        initial: T,
+        evolve: Evolve[T],
+        *,
+        snapshots: Snapshots | None = None,
+        allow_trimmed: bool = False,
+    ) -> T:
+        """Returns the state like `Store.fold`. The decision runs again if the stream changes."""
+        return run(self._attempt.fold(Fold(stream, initial, evolve, snapshots, allow_trimmed)))
+
 
 class AsyncTransaction(_BaseTransaction):
-    """The `Transaction` of an `AsyncStore`. Only reads are awaited."""
+    """The `Transaction` of an `AsyncStore`. Only reads and folds are awaited."""
 
     def __init__(self, attempt: Attempt) -> None:
         super().__init__(attempt)
@@ -83,6 +97,18 @@ class AsyncTransaction(_BaseTransaction):
         """Reads several streams in one round trip, and returns the events of each."""
         return self._track(self._read([Range.of(stream) for stream in streams], allow_trimmed))
 
+    def fold(
+        self,
+        stream: str,
+        initial: T,
+        evolve: Evolve[T],
+        *,
+        snapshots: Snapshots | None = None,
+        allow_trimmed: bool = False,
+    ) -> Coroutine[Any, Any, T]:
+        """Returns the state after the stored events. See `Transaction.fold`."""
+        return self._track(self._fold(Fold(stream, initial, evolve, snapshots, allow_trimmed)))
+
     def _track(self, read: Coroutine[Any, Any, T]) -> Coroutine[Any, Any, T]:
         self._reads.append(read)
         return read
@@ -94,6 +120,13 @@ class AsyncTransaction(_BaseTransaction):
     async def _read(self, ranges: list[Range], allow_trimmed: bool) -> list[list[Event]]:
         try:
             return await self._attempt.read(ranges, allow_trimmed)
+        except BaseException:
+            self._has_failed_read = True
+            raise
+
+    async def _fold(self, fold: Fold[T]) -> T:
+        try:
+            return await self._attempt.fold(fold)
         except BaseException:
             self._has_failed_read = True
             raise

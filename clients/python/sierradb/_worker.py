@@ -67,7 +67,7 @@ class Worker(BaseWorker):
     def _handle(self, event: Event) -> None:
         try:
             with self._time_limit():
-                result = copy_context().run(self._handler, event)  # no variable leaks into the next event
+                result = copy_context().run(self._call_handler, event)  # no variable leaks into the next event
         except Exception as error:
             self._reject(event, error)
         except BaseException as error:

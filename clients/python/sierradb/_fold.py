@@ -1,0 +1,125 @@
+"""Computes a state from a stream, one page at a time."""
+
+import inspect
+from collections.abc import Callable
+from types import CoroutineType
+from typing import Generic, TypeAlias, TypeVar
+
+from ._call import Call
+from ._errors import TrimmedError
+from ._events import ERASED, Event
+from ._protocol import EMPTY
+from ._reads import History, HistoryPage, Range, load
+from ._snapshots import SnapshotCache, Snapshots
+
+T = TypeVar("T")
+Evolve: TypeAlias = Callable[[T, Event], T]
+
+_ASYNC_EVOLVE = "evolve must not be async: it only computes the next state from a state and an event"
+
+
+class Overtaken(TrimmedError):
+    """A trim or a deletion has removed events between two pages."""
+
+
+class Fold(Generic[T]):
+    """One call of `fold`. With or without snapshots, the result is that of a full replay."""
+
+    def __init__(
+        self, stream: str, initial: T, evolve: Evolve[T], snapshots: Snapshots | None, allow_trimmed: bool
+    ) -> None:
+        if not callable(evolve):
+            raise TypeError(f"evolve must be a function of a state and an event, not {type(evolve).__name__}")
+        if inspect.iscoroutinefunction(evolve):
+            raise TypeError(_ASYNC_EVOLVE)
+        if snapshots is not None and not isinstance(snapshots, Snapshots):
+            raise TypeError(f"snapshots must be like Snapshots(every=1000, version=1), not {snapshots!r}")
+        self.stream = stream
+        self.newest: Event | None = None  # the last event that the state reflects
+        self._state = initial
+        self._allows_none = initial is None
+        self._evolve = evolve
+        self._snapshots = snapshots
+        self._allow_trimmed = allow_trimmed
+        self._applied = 0
+        self._is_complete = True
+
+    async def run(self, call: Call, version: int | None = None, pin: Callable[[History], None] = lambda _: None) -> T:
+        """Folds up to `version`, or else the current version. `pin` gets the first page before `evolve` runs."""
+        cache = page = None
+        if self._snapshots:
+            # Learning the version before any other event is read ensures that a later erasure includes the last event.
+            head = History(Range(self.stream, last=1), version=version)
+            await load(call, [head])
+            version = head.version
+            if head.is_untrimmed and head.length >= self._snapshots.every:
+                cache = SnapshotCache(call, head, self._snapshots)
+                page = await self._resume(call, cache, version)
+        page = page or await self._load(call, EMPTY, version)
+        pin(page)
+
+        self._apply(page)
+        while not page.is_last:
+            page = await self._page_after(call, page)
+            self._apply(page)
+
+        if cache and self.newest and self._is_complete and self._applied >= cache.options.every:
+            await cache.store(self._state, self.newest)
+        return self._state
+
+    async def _resume(self, call: Call, cache: SnapshotCache, version: int) -> HistoryPage | None:
+        """Adopts the state of a valid snapshot, and returns the page that begins with the snapshot's last event."""
+        snapshot = await cache.find(self._state, self._evolve)
+        if snapshot is None:
+            return None
+        page = await self._load(call, snapshot.last_version - 1, version)
+        if not page.is_untrimmed or not page.events or str(page.events[0].id) != snapshot.last_event_id:
+            return None
+        if page.events[0].name == ERASED:
+            await cache.erase(snapshot.version)
+            return None
+        self._state = snapshot.state
+        self.newest = page.events[0]
+        return page
+
+    async def _page_after(self, call: Call, previous: HistoryPage) -> HistoryPage:
+        after = previous.events[-1].version
+        page = await self._load(call, after, previous.version)
+        if not page.is_complete:  # a trim during the scan can look like lost events, until the next request
+            page = await self._load(call, after, previous.version)
+        if page.is_overtaken:
+            raise Overtaken(f"TRIMMED {self.stream} was trimmed or deleted during the fold: fold again")
+        return page
+
+    async def _load(self, call: Call, after: int, version: int | None) -> HistoryPage:
+        page = HistoryPage(self.stream, after, version)
+        await load(call, [page])
+        return page
+
+    def _apply(self, page: HistoryPage) -> None:
+        if not page.is_complete:
+            if not self._allow_trimmed:
+                raise TrimmedError(f"TRIMMED {self.stream} lacks events: pass allow_trimmed=True to fold without them")
+            self._is_complete = False
+        events = page.events
+        if events and events[0] is self.newest:
+            events = events[1:]  # the snapshot includes this event
+        if events:
+            self.newest = events[-1]
+            self._applied += len(events)
+        state, evolve = self._state, self._evolve
+        for event in events:
+            state = evolve(state, event)
+            if state is None or type(state) is CoroutineType:
+                self._check(state, event)
+        self._state = state
+
+    def _check(self, state: object, event: Event) -> None:
+        if isinstance(state, CoroutineType):
+            state.close()
+            raise TypeError(_ASYNC_EVOLVE)
+        if not self._allows_none:
+            raise TypeError(
+                f"evolve has returned None for {event.name}, version {event.version} of {event.stream!r}: "
+                "return the state for every event, or start with None if None is a state"
+            )

@@ -1,0 +1,168 @@
+"""The snapshots of `fold`, which are events in `<stream>~` under the stream's partition key."""
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass
+from typing import Any, NamedTuple
+
+from ._call import Call, log
+from ._errors import RetryTimeoutError, SierraError, WrongVersionError
+from ._events import ERASED, ROW_FIELDS, Event, NewEvent, decode
+from ._fold_kind import kind_of
+from ._json import parse
+from ._protocol import EMPTY, Argument, Command, as_map, as_version
+from ._reads import History, Range, load
+from ._state_json import StateFormat, UnsupportedState
+from ._writes import Write
+
+_NAME = "Snapshot"
+_REQUEST_SECONDS = 2
+_LOOKUP_PAGES = (1, 3, 12)  # the newest snapshot usually fits
+_MAX_WARNINGS = 100
+
+
+@dataclass(frozen=True, kw_only=True)
+class Snapshots:
+    """Lets `fold` cache its state in the store.
+
+    Attributes:
+        every: A fold stores a snapshot once it has applied this many events.
+        version: Raise this number whenever `evolve` changes, so that `fold` ignores the earlier snapshots.
+    """
+
+    every: int = 1000
+    version: int = 1
+
+    def __post_init__(self) -> None:
+        for name, value in (("every", self.every), ("version", self.version)):
+            if isinstance(value, bool) or not isinstance(value, int):
+                raise TypeError(f"{name} must be an integer, not {value!r}")
+        if self.every < 1:
+            raise ValueError(f"every must be at least 1, not {self.every}")
+
+
+class Snapshot(NamedTuple):
+    """A state after the event `last_version`. `version` is the snapshot's own version in `<stream>~`."""
+
+    version: int
+    state: Any
+    last_version: int
+    last_event_id: str
+
+
+def is_snapshot(event: Event) -> bool:
+    """Returns whether `fold` has stored the event, in any language."""
+    return event.name == _NAME and event.stream.endswith("~") and "fold" in _metadata_of(event)
+
+
+def _metadata_of(event: Event) -> dict[str, Any]:
+    try:
+        metadata = parse(event.metadata)
+    except (ValueError, RecursionError):
+        return {}
+    return metadata if isinstance(metadata, dict) else {}
+
+
+class SnapshotCache:
+    """The snapshots that one fold can use. Every failure is only a warning, and costs the fold's call no time."""
+
+    def __init__(self, call: Call, head: History, options: Snapshots) -> None:
+        """`head` has the stream's last event."""
+        self.options = options
+        self._call = call
+        self._head = head
+        self._stream = f"{head.stream}~"
+        self._key: Command = (b"PARTITION_KEY", head.partition_key or b"")
+        self._label: dict[str, object] = {}  # the metadata that marks this fold's snapshots
+        self._format: StateFormat | None = None  # None until a lookup has succeeded
+        self._last_version = EMPTY
+
+    async def find(self, initial: object, evolve: Callable[..., object]) -> Snapshot | None:
+        """Returns the newest readable snapshot of this fold. The caller must check the snapshot's last event."""
+        snapshot = None
+        with self._attempting("use") as call:
+            if not self._head.partition_key:
+                raise SierraError("UNSUPPORTED the node needs SierraDB 0.9.0 or later")
+            state_format = StateFormat(initial, evolve)
+            self._label = {"fold": kind_of(evolve, initial), "fold_version": self.options.version}
+            snapshot = await self._search(call, state_format)
+            self._format = state_format
+        return snapshot
+
+    async def store(self, state: object, last: Event) -> None:
+        """Stores the state after the event `last`, unless another fold has stored a snapshot since `find`."""
+        if self._format is None or last.name == ERASED:
+            return
+        may_be_stored = False
+        with self._attempting("store") as call:
+            metadata = {**self._label, "last_version": last.version, "last_event_id": str(last.id)}
+            write = Write.append(self._stream, NewEvent(_NAME, self._format.dump(state), metadata))
+            if not await self._is_intact(call, last):  # matters for a user who cannot erase
+                return
+            try:
+                await call.send([(*write.expecting(self._last_version), *self._key)], is_write=True)
+            except WrongVersionError:
+                return
+            except RetryTimeoutError as error:
+                may_be_stored = error.outcome_unknown
+                raise
+            may_be_stored = True
+        if may_be_stored:
+            with self._attempting("check") as call:
+                if not await self._is_intact(call, last):
+                    await self._erase(call, self._last_version + 1)
+
+    async def erase(self, version: int) -> None:
+        with self._attempting("erase") as call:
+            await self._erase(call, version)
+
+    async def _erase(self, call: Call, version: int) -> None:
+        await call.send([(b"EERASE", self._stream, version, version, *self._key)], is_write=True)
+
+    async def _search(self, call: Call, state_format: StateFormat) -> Snapshot | None:
+        start: Argument = b"+"
+        for count in _LOOKUP_PAGES:
+            scan = (b"ESCAN", self._stream, start, b"-", b"COUNT", count, b"FIELDS", len(ROW_FIELDS), *ROW_FIELDS)
+            (reply,) = await call.send([(*scan, *self._key, b"CONSISTENT")])
+            page = as_map(reply)
+            if start == b"+":
+                self._last_version = as_version(page[b"last_version"])
+            events = [decode(self._stream, row) for row in page[b"events"]]
+            for event in events:
+                if snapshot := self._read(event, state_format):
+                    return snapshot
+            if not events or not page[b"has_more"]:
+                break
+            start = events[-1].version - 1
+        return None
+
+    def _read(self, event: Event, state_format: StateFormat) -> Snapshot | None:
+        metadata = _metadata_of(event)
+        if event.name != _NAME or any(metadata.get(key) != value for key, value in self._label.items()):
+            return None
+        match metadata:
+            case {"last_version": int(last), "last_event_id": str(last_id)} if 0 <= last <= self._head.version:
+                with suppress(UnsupportedState):
+                    return Snapshot(event.version, state_format.load(event.payload), int(last), last_id)
+        return None
+
+    async def _is_intact(self, call: Call, event: Event) -> bool:
+        """Returns whether the event still exists, and is not erased."""
+        current = History(Range(event.stream, last=1), version=event.version)
+        await load(call, [current])
+        return current.events == [event]
+
+    @contextmanager
+    def _attempting(self, action: str) -> Iterator[Call]:
+        with self._call.aside(_REQUEST_SECONDS) as call:
+            try:
+                yield call
+            except SierraError as error:
+                self._warn_once(f"{action} {error.code}", action, error)
+            except UnsupportedState as error:
+                self._warn_once(str(error), action, error)
+
+    def _warn_once(self, cause: str, action: str, error: Exception) -> None:
+        warned = self._call.snapshot_warnings
+        if len(warned) < _MAX_WARNINGS and warned.setdefault(cause, marker := object()) is marker:
+            log.warning("cannot %s a snapshot in %r, so fold replays the events: %s", action, self._stream, error)
