@@ -2,7 +2,7 @@ import { isDate } from "node:util/types";
 import { toMillis } from "./arguments.js";
 import type { Call } from "./call.js";
 import { hasCode, RetryTimeoutError } from "./errors.js";
-import { encodeEvent, type NewEvent, newEventId } from "./events.js";
+import { encodeEvent, type EventDefaults, type NewEvent, newEventId } from "./events.js";
 import type { StreamState } from "./history.js";
 import { type Command, expectation, field, type Reply, versionOf } from "./protocol.js";
 
@@ -36,7 +36,7 @@ export class Batch {
   private readonly writes: Write[] = [];
   private readonly conditions = new Map<string, StreamState>();
 
-  constructor(private readonly defaultMetadata: unknown) {}
+  constructor(private readonly defaults: EventDefaults) {}
 
   get isEmpty(): boolean {
     return this.writes.length === 0;
@@ -44,7 +44,7 @@ export class Batch {
 
   /** Adds all of the events, or none if one cannot be encoded. */
   append(stream: string, events: readonly NewEvent[]): void {
-    const encoded = events.map((event) => encodeEvent(event, this.defaultMetadata));
+    const encoded = events.map((event) => encodeEvent(event, this.defaults));
     this.hasChosenIds ||= events.some((event) => event.id !== undefined);
     for (const words of encoded) {
       this.writes.push({ stream, command: ["EAPPEND", stream, ...words], isAppend: true });
@@ -52,12 +52,7 @@ export class Batch {
   }
 
   setDeadline(stream: string, due: number | Date, event: NewEvent): void {
-    const command = [
-      "ELATER",
-      dueArgument(due),
-      stream,
-      ...encodeEvent(event, this.defaultMetadata),
-    ];
+    const command = ["ELATER", dueArgument(due), stream, ...encodeEvent(event, this.defaults)];
     this.writes.push({ stream, command, isAppend: false });
   }
 

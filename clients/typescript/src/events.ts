@@ -33,6 +33,18 @@ type Envelope = {
   sequence: bigint;
 };
 
+/** The entries that tracing adds to an event's metadata. */
+export type TraceMetadata = Partial<
+  Record<"traceparent" | "correlation_id" | "causation_id", string>
+>;
+
+/** What one call adds to its events. */
+export interface EventDefaults {
+  /** The metadata of each event that has none of its own. */
+  readonly metadata?: unknown;
+  readonly trace?: TraceMetadata;
+}
+
 /** An event in a reply. Only the feed includes the stream. */
 export type Row = [
   version: number,
@@ -68,13 +80,27 @@ export function newEventId(): string {
 }
 
 /** Returns the arguments of an event, with an id that makes its retries idempotent. */
-export function encodeEvent(event: NewEvent, defaultMetadata: unknown): Command {
-  const { name, data, metadata = defaultMetadata, id } = event;
+export function encodeEvent(event: NewEvent, defaults: EventDefaults = {}): Command {
+  const { name, data, metadata = defaults.metadata, id } = event;
   if (name === undefined) throw new TypeError("an event must be an object with a name");
   const words: Command = [String(name), "EVENT_ID", String(id ?? newEventId())];
   if (data !== undefined) words.push("PAYLOAD", encodeValue(data));
-  if (metadata !== undefined) words.push("METADATA", encodeValue(metadata));
+  // The caller may repeat an event with an id in another trace, and the server compares the bytes.
+  const trace = id === undefined || id === null ? defaults.trace : undefined;
+  const encoded = metadata === undefined ? undefined : encodeValue(metadata);
+  const traced = trace ? withTrace(encoded ?? "{}", trace) : encoded;
+  if (traced !== undefined) words.push("METADATA", traced);
   return words;
+}
+
+/** Adds the entries that a JSON object lacks. Keeps the object's text, and thus its numbers. */
+function withTrace(metadata: string | Buffer, trace: TraceMetadata): string | Buffer {
+  if (typeof metadata !== "string" || !metadata.startsWith("{")) return metadata;
+  const own = JSON.parse(metadata) as object;
+  const missing = Object.entries(trace).filter(([key]) => !Object.hasOwn(own, key));
+  const objects = [metadata, JSON.stringify(Object.fromEntries(missing))];
+  const members = objects.map((json) => json.slice(1, -1)).filter(Boolean);
+  return `{${members.join(",")}}`;
 }
 
 function encodeValue(value: unknown): string | Buffer {

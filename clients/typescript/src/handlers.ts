@@ -55,6 +55,7 @@ export class Handlers<E extends NewEvent> {
     private readonly options: HandlerOptions,
     private readonly stop: AbortSignal,
     private readonly cancel: AbortSignal,
+    private readonly inSpan?: (event: Event, handle: () => unknown) => Promise<unknown>,
   ) {}
 
   get hasFreeSlot(): boolean {
@@ -117,7 +118,9 @@ export class Handlers<E extends NewEvent> {
   }
 
   private handle(event: Event<E>): Promise<unknown> {
-    return isSnapshot(event) ? Promise.resolve() : this.handleWithinTimeout(event);
+    if (isSnapshot(event)) return Promise.resolve();
+    const handle = () => this.handleWithinTimeout(event);
+    return this.inSpan ? this.inSpan(event, handle) : handle();
   }
 
   private async handleWithinTimeout(event: Event<E>): Promise<unknown> {

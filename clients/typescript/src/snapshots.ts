@@ -133,7 +133,7 @@ export class Snapshots {
   private async store(state: unknown, lastRow: Row, expected: bigint): Promise<void> {
     let mayBeStored = false;
     await this.attempt("store a snapshot", async (call) => {
-      const event = encodeEvent(this.format.encode(state, lastRow), undefined);
+      const event = encodeEvent(this.format.encode(state, lastRow));
       const options = [
         "PARTITION_KEY",
         this.partitionKey,

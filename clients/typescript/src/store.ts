@@ -23,6 +23,7 @@ import { field } from "./protocol.js";
 import { RequestKey } from "./receipt.js";
 import { LinkedController } from "./signals.js";
 import type { SnapshotContext } from "./snapshots.js";
+import { Tracer } from "./tracing.js";
 import type { Transport } from "./transport.js";
 import { Worker, type WorkOptions } from "./worker.js";
 
@@ -37,6 +38,11 @@ export interface CallOptions {
 export interface StoreOptions {
   /** Parses `data` and `meta`. The default is JSON.parse with a bigint for integers beyond 2^53. */
   parse?: Parser;
+  /**
+   * Stores the current trace in the metadata of events, and runs each handler in a span. Needs the
+   * package `@opentelemetry/api`.
+   */
+  tracing?: boolean;
 }
 
 export interface ConnectOptions extends ConnectionOptions, StoreOptions, CallOptions {}
@@ -70,6 +76,7 @@ export class Store<E extends NewEvent = NewEvent> {
   private readonly channel: Transport;
   private readonly ownsChannel: boolean;
   private readonly parser: Parser;
+  private readonly tracer?: Tracer;
   private readonly runningCalls = new Set<Call>();
   private readonly runningConsumers = new Set<Promise<void>>();
   private readonly closing = new AbortController();
@@ -104,6 +111,9 @@ export class Store<E extends NewEvent = NewEvent> {
   /** @internal */
   constructor(transport: Transport, options: StoreOptions);
   constructor(source: RedisClient | Transport, options: StoreOptions = {}) {
+    const { tracing = false } = options;
+    if (typeof tracing !== "boolean") throw new TypeError("tracing must be true or false");
+    this.tracer = tracing ? new Tracer() : undefined;
     const isTransport = source instanceof Channel || source instanceof MemoryTransport;
     this.channel = isTransport ? source : Channel.of(source as RedisClient);
     this.ownsChannel = isTransport;
@@ -119,7 +129,8 @@ export class Store<E extends NewEvent = NewEvent> {
     if (!events.length) {
       throw new SierraError("INVALIDARG append needs an array of at least one event");
     }
-    const encoded = events.map((event) => encodeEvent(event, options.metadata));
+    const defaults = { metadata: options.metadata, trace: this.tracer?.capture() };
+    const encoded = events.map((event) => encodeEvent(event, defaults));
     const expected = options.expected === undefined ? undefined : BigInt(options.expected);
     return this.withCall(options, (call) =>
       appendEvents(call, toStreamId(stream), encoded, expected),
@@ -190,9 +201,10 @@ export class Store<E extends NewEvent = NewEvent> {
       throw new TypeError("the option fingerprint needs a key");
     }
     const requestKey = key === undefined ? undefined : new RequestKey(key, fingerprint);
+    const defaults = { metadata, trace: this.tracer?.capture() };
     return this.withCall(options, (call) => {
       const { parser, withShortCall } = this;
-      const context = { call, parser, withShortCall, metadata, histories: new Map() };
+      const context = { call, parser, withShortCall, defaults, histories: new Map() };
       return runDecision(context, this.channel.queues, decision, requestKey);
     });
   }
@@ -235,7 +247,14 @@ export class Store<E extends NewEvent = NewEvent> {
   ): Promise<void>;
   async project(name: string, db: Database, options: ProjectOptions<E, never>): Promise<void> {
     return this.runConsumer(options.signal, ({ signal }) =>
-      new Projection(this.newPoller<NewEvent>("project"), name, db, options, signal).run(),
+      new Projection(
+        this.newPoller<NewEvent>("project"),
+        name,
+        db,
+        options,
+        signal,
+        this.tracer,
+      ).run(),
     );
   }
 
@@ -338,7 +357,7 @@ export class Store<E extends NewEvent = NewEvent> {
     options: WorkOptions = {},
   ): Promise<void> {
     return this.runConsumer(options.signal, (stop) =>
-      new Worker(this.newPoller("work"), String(group), handler, options, stop).run(),
+      new Worker(this.newPoller("work"), String(group), handler, options, stop, this.tracer).run(),
     );
   }
 

@@ -2,7 +2,14 @@ import { toStreamId } from "./arguments.js";
 import { Batch } from "./batch.js";
 import { Overtaken } from "./cursor.js";
 import { SierraError, TrimmedError } from "./errors.js";
-import { decodeEvents, type Event, type NewEvent, parseAhead, type Row } from "./events.js";
+import {
+  decodeEvents,
+  type Event,
+  type EventDefaults,
+  type NewEvent,
+  parseAhead,
+  type Row,
+} from "./events.js";
 import { type Evolve, foldStream, type TransactionFoldOptions } from "./fold.js";
 import {
   type History,
@@ -50,7 +57,7 @@ export interface Transaction<E extends NewEvent = NewEvent> {
 
 /** What the attempts of one decision share. */
 export interface DecisionContext extends SnapshotContext {
-  readonly metadata: unknown;
+  readonly defaults: EventDefaults;
   /** The latest history of each range. Undecoded, because an attempt can modify its events. */
   readonly histories: Map<string, History>;
 }
@@ -67,7 +74,7 @@ export class Attempt<E extends NewEvent> implements Transaction<E> {
   private isFinished = false;
 
   constructor(private readonly context: DecisionContext) {
-    this.batch = new Batch(context.metadata);
+    this.batch = new Batch(context.defaults);
   }
 
   read(stream: string, options: TransactionReadOptions = {}): Promise<Event<E>[]> {

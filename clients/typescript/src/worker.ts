@@ -11,6 +11,7 @@ import { type Hold, HoldUnsupported, MAX_HOLDS, Member, type MemberOptions } fro
 import type { Rejection } from "./rejections.js";
 import { Shortcut } from "./shortcut.js";
 import { abortAfter } from "./signals.js";
+import type { Tracer } from "./tracing.js";
 import type { Link } from "./transport.js";
 
 const MIN_PAGE_SIZE = 100;
@@ -51,6 +52,7 @@ export class Worker<E extends NewEvent> {
     handler: Handler<E>,
     private readonly options: WorkOptions,
     private readonly stop: AbortController,
+    tracer?: Tracer,
   ) {
     checkCount("concurrency", options.concurrency);
     checkTimeout("timeoutMs", options.timeoutMs);
@@ -58,7 +60,8 @@ export class Worker<E extends NewEvent> {
     setMaxListeners(0, this.cancel.signal); // concurrent handlers share the signal
     this.member = new Member(group, options);
     this.group = new Group(group, poller.channel, options.filterVersion ?? 0, stop.signal);
-    this.handlers = new Handlers(handler, options, stop.signal, this.cancel.signal);
+    const inSpan = tracer?.process.bind(tracer, group);
+    this.handlers = new Handlers(handler, options, stop.signal, this.cancel.signal, inSpan);
     this.dispatcher = new Dispatcher([], this.handlers, stop.signal);
   }
 

@@ -17,7 +17,7 @@ export class MemoryStore<E extends NewEvent = NewEvent> extends Store<E> {
   }
 
   constructor(options: StoreOptions = {}) {
-    checkKeys("the options of MemoryStore", options, ["parse"]);
+    checkKeys("the options of MemoryStore", options, ["parse", "tracing"]);
     const log = new EventLog(Date.now());
     super(new MemoryTransport(log), options);
     this.log = log;

@@ -5,6 +5,7 @@ import { type Event, FEED_FIELDS, type NewEvent } from "../events.js";
 import { filterArguments, followArguments, type Page, type Poller } from "../feed.js";
 import type { Command } from "../protocol.js";
 import { abortAfter, sleep } from "../signals.js";
+import type { Tracer } from "../tracing.js";
 import { Backoff } from "./backoff.js";
 import { type Change, type Checkpoint, RetryableError, type SchemaOptions } from "./checkpoint.js";
 import { checkpointOf, checkSynchronous, type Database } from "./database.js";
@@ -63,6 +64,7 @@ export class Projection<E extends NewEvent> {
     db: Database,
     private readonly options: ProjectOptions<E, never>,
     private readonly stop: AbortSignal,
+    private readonly tracer?: Tracer,
   ) {
     const { handler, onDeletion, filter = {}, createTable = true } = options;
     checkKeys("the options", options, [
@@ -247,8 +249,16 @@ export class Projection<E extends NewEvent> {
       const handler = this.handlerOf(event);
       if (!handler) continue;
       if (this.stop.aborted) throw new RetryableError("the projection has stopped");
-      yield { event, handler } as Change;
+      yield { event, handler: this.withSpan(handler as Change["handler"]) };
     }
+  }
+
+  private withSpan(handler: Change["handler"]): Change["handler"] {
+    const { tracer, name } = this;
+    if (!tracer) return handler;
+    return this.checkpoint.awaitsHandlers
+      ? (db, event) => tracer.process(name, event, () => handler(db, event))
+      : (db, event) => tracer.processSynchronously(name, event, () => handler(db, event));
   }
 
   private handlerOf(event: Event): unknown {
