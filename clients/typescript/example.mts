@@ -1,10 +1,13 @@
-// An account service with request keys, ETags, a read model and a concurrent worker.
+// An account service with request keys, ETags, snapshots, tracing, a read model and a worker.
 // DATABASE_URL is a postgres:// URL, which needs the package pg, or the path of a SQLite file.
 // The argument `reset` rewinds the read model, which the running instances then rebuild.
+// Needs @opentelemetry/api. With OTEL_EXPORTER_OTLP_ENDPOINT, the service exports its traces, which
+// also needs @opentelemetry/sdk-trace-node and @opentelemetry/exporter-trace-otlp-proto.
 import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { context, propagation, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 import {
   DiskFullError,
   type Event,
@@ -15,8 +18,10 @@ import {
   Store,
 } from "sierradb";
 
-type Movement = { name: "Deposited" | "Withdrawn"; data: { amount: number } };
+export type Movement = { name: "Deposited" | "Withdrawn"; data: { amount: number } };
+type Account = { balance: number; version: number };
 type Answer = { status: number; body: object; version?: bigint };
+type Balances = Awaited<ReturnType<typeof inPostgres | typeof inSqlite>>;
 
 class HttpError extends Error {
   readonly status: number;
@@ -27,13 +32,12 @@ class HttpError extends Error {
   }
 }
 
-const urls = (process.env.STORE_URL ?? "redis://127.0.0.1:9090").split(",");
-const store = await Store.connect<Movement>(urls);
 let isStopped = false;
 
 // Raise the version in each release that changes `evolve`.
 const balancesVersion = 1;
 const filter = { prefixes: ["account:"], filterVersion: balancesVersion };
+const snapshots = { every: 1000, version: balancesVersion };
 
 // Runs only without the table `balances`. A new checkpoint beside old balances would double them.
 const CREATE_TABLES = `
@@ -48,12 +52,8 @@ const ADD_TO_BALANCE = `INSERT INTO balances VALUES ($1, $2)
 const SELECT_BALANCES =
   "SELECT account, CAST(balance AS DOUBLE PRECISION) AS balance FROM balances";
 
-const databaseUrl = process.env.DATABASE_URL ?? ":memory:";
-const balances = /^postgres(ql)?:/.test(databaseUrl) ? await inPostgres() : await inSqlite();
-
 const streamOf = (id: string) => `account:{${id}}`;
 const idOf = (stream: string) => stream.slice("account:{".length, -1);
-const versionOf = (events: Event<Movement>[]) => events.at(-1)?.version ?? -1n;
 
 function evolve(balance: number, event: Movement | Event<Movement>): number {
   if (event.name === "Deposited") return balance + event.data.amount;
@@ -61,29 +61,38 @@ function evolve(balance: number, event: Movement | Event<Movement>): number {
   return balance;
 }
 
-async function move(id: string, movement: Movement, key: string, etag?: string): Promise<Answer> {
-  const account = streamOf(id);
-  const outcome = await store.execute(
+const NEW_ACCOUNT: Account = { balance: 0, version: -1 };
+
+function evolveAccount({ balance }: Account, event: Event<Movement>): Account {
+  return { balance: evolve(balance, event), version: Number(event.version) };
+}
+
+export function move(
+  store: Store<Movement>,
+  id: string,
+  movement: Movement,
+  key: string,
+  etag?: string,
+) {
+  return store.execute(
     async (tx) => {
-      const events = await tx.read(account);
-      if (etag && etag !== `"${versionOf(events)}"`) throw new HttpError(412, "stale ETag");
-      const balance = [...events, movement].reduce(evolve, 0);
+      const account = await tx.fold(streamOf(id), NEW_ACCOUNT, evolveAccount, { snapshots });
+      if (etag && etag !== `"${account.version}"`) throw new HttpError(412, "stale ETag");
+      const balance = evolve(account.balance, movement);
       if (balance < 0) throw new HttpError(409, "insufficient funds");
-      tx.append(account, movement);
+      tx.append(streamOf(id), movement);
       return { balance };
     },
     { key: `request:{${id}}:${key}`, fingerprint: `${movement.name} ${movement.data.amount}` },
   );
-  await store.waitFor("balances", balances.db, outcome);
-  return { status: 200, body: outcome.result, version: outcome.versions[account] };
 }
 
-async function show(id: string): Promise<Answer> {
-  const events = await store.read(streamOf(id));
-  return { status: 200, body: { balance: events.reduce(evolve, 0) }, version: versionOf(events) };
+export async function show(store: Store<Movement>, id: string): Promise<Answer> {
+  const account = await store.fold(streamOf(id), NEW_ACCOUNT, evolveAccount, { snapshots });
+  return { status: 200, body: { balance: account.balance }, version: BigInt(account.version) };
 }
 
-async function inPostgres() {
+async function inPostgres(store: Store<Movement>, databaseUrl: string) {
   const { Pool } = await import("pg");
   const config = {
     connectionString: databaseUrl,
@@ -124,7 +133,7 @@ async function inPostgres() {
   return { db: pool, project, reset, rows: async () => (await pool.query(SELECT_BALANCES)).rows };
 }
 
-async function inSqlite() {
+async function inSqlite(store: Store<Movement>, databaseUrl: string) {
   const { DatabaseSync } = await import("node:sqlite");
   const db = new DatabaseSync(databaseUrl, { timeout: 5000 });
   db.exec("BEGIN IMMEDIATE");
@@ -147,7 +156,7 @@ async function inSqlite() {
   return { db, project, reset, rows: async () => db.prepare(SELECT_BALANCES).all() };
 }
 
-async function list(): Promise<Answer> {
+async function list(balances: Balances): Promise<Answer> {
   try {
     const rows = await balances.rows();
     return { status: 200, body: Object.fromEntries(rows.map((row) => [row.account, row.balance])) };
@@ -157,23 +166,30 @@ async function list(): Promise<Answer> {
   }
 }
 
-function notify(event: Event<Movement>): void {
+export function notify(event: Event<Movement>): void {
   console.log(`notified ${event.stream} ${event.version}`);
 }
 
-async function route(request: IncomingMessage): Promise<Answer> {
+async function route(
+  store: Store<Movement>,
+  balances: Balances,
+  request: IncomingMessage,
+): Promise<Answer> {
   const { method, url = "", headers } = request;
-  if (method === "GET" && url === "/balances") return list();
+  if (method === "GET" && url === "/balances") return list(balances);
   const match = /^\/accounts\/([^/?]+)(?:\/(deposits|withdrawals))?$/.exec(url);
   if (!match) throw new HttpError(404, "not found");
   const [, encodedId, action] = match;
   const id = identifier("the account id", decodeURIComponent(encodedId));
   if (method !== (action ? "POST" : "GET")) throw new HttpError(405, "method not allowed");
-  if (!action) return show(id);
+  if (!action) return show(store, id);
 
   const key = identifier("Idempotency-Key", headers["idempotency-key"]);
   const name = action === "deposits" ? "Deposited" : "Withdrawn";
-  return move(id, { name, data: { amount: await amountOf(request) } }, key, headers["if-match"]);
+  const movement: Movement = { name, data: { amount: await amountOf(request) } };
+  const outcome = await move(store, id, movement, key, headers["if-match"]);
+  await store.waitFor("balances", balances.db, outcome);
+  return { status: 200, body: outcome.result, version: outcome.versions[streamOf(id)] };
 }
 
 function identifier(what: string, text: unknown): string {
@@ -204,9 +220,30 @@ function failure(error: unknown): Answer {
   return { status: isUnavailable ? 503 : 500, body: { error: "the request has failed" } };
 }
 
-async function serve(): Promise<void> {
+function inSpan(request: IncomingMessage, respond: () => Promise<Answer>): Promise<Answer> {
+  const tracer = trace.getTracer("accounts");
+  const caller = propagation.extract(context.active(), request.headers);
+  const options = { kind: SpanKind.SERVER };
+  return tracer.startActiveSpan(String(request.method), options, caller, async (span) => {
+    const answer = await respond().catch(failure);
+    if (answer.status >= 500) span.setStatus({ code: SpanStatusCode.ERROR });
+    span.setAttribute("http.response.status_code", answer.status).end();
+    return answer;
+  });
+}
+
+async function exportTraces() {
+  const { BatchSpanProcessor, NodeTracerProvider } = await import("@opentelemetry/sdk-trace-node");
+  const { OTLPTraceExporter } = await import("@opentelemetry/exporter-trace-otlp-proto");
+  const spanProcessors = [new BatchSpanProcessor(new OTLPTraceExporter())];
+  const provider = new NodeTracerProvider({ spanProcessors });
+  provider.register();
+  return provider;
+}
+
+async function serve(store: Store<Movement>, balances: Balances): Promise<void> {
   const server = createServer(async (request, response) => {
-    const { status, body, version } = await route(request).catch(failure);
+    const { status, body, version } = await inSpan(request, () => route(store, balances, request));
     if (version !== undefined) response.setHeader("ETag", `"${version}"`);
     if (!server.listening) response.setHeader("Connection", "close");
     response.writeHead(status, { "Content-Type": "application/json" }).end(JSON.stringify(body));
@@ -217,13 +254,28 @@ async function serve(): Promise<void> {
   await Promise.all([
     balances.project(),
     store.work("notifications", notify, { prefixes: ["account:"], concurrency: 16 }),
-    once(server, "close").then(stop),
+    once(server, "close").then(() => stop(store)),
   ]);
 }
 
-async function stop(): Promise<void> {
+async function stop(store: Store<Movement>): Promise<void> {
   isStopped = true;
   await store.close();
 }
 
-await (process.argv[2] === "reset" ? balances.reset() : serve()).finally(stop);
+async function main(): Promise<void> {
+  const provider = process.env.OTEL_EXPORTER_OTLP_ENDPOINT ? await exportTraces() : undefined;
+  const urls = (process.env.STORE_URL ?? "redis://127.0.0.1:9090").split(",");
+  const store = await Store.connect<Movement>(urls, { tracing: true });
+  try {
+    const databaseUrl = process.env.DATABASE_URL ?? ":memory:";
+    const open = /^postgres(ql)?:/.test(databaseUrl) ? inPostgres : inSqlite;
+    const balances = await open(store, databaseUrl);
+    await (process.argv[2] === "reset" ? balances.reset() : serve(store, balances));
+  } finally {
+    await stop(store);
+    await provider?.shutdown().catch((error) => console.error(`cannot export traces: ${error}`));
+  }
+}
+
+if (import.meta.main) await main();
