@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { afterEach, beforeEach, describe, mock, test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { createClient } from "redis";
 import { RetryTimeoutError, SierraError, Store, TrimmedError } from "sierradb";
 import { Connection } from "../dist/connection.js";
@@ -134,6 +135,7 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
   });
   afterEach(async () => {
     await Promise.all([store.close(), redis.close()]);
+    await nextTurn(); // an interrupted snapshot warns
     mock.restoreAll();
   });
 
@@ -249,6 +251,31 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     }
     assert.equal((await store.read(stream)).at(-1).data, 8);
     assert.equal(warnings.callCount(), 4);
+  });
+
+  test("a snapshot that gets no reply delays a decision only briefly", async (t) => {
+    await fill(3);
+    t.mock.timers.enable({ apis: ["setTimeout"] });
+    for (const matches of [isLookup, isStoring]) {
+      intercept(matches, () => new Promise(() => setImmediate(() => t.mock.timers.tick(2000))));
+      await store.decide(async (tx) => {
+        tx.append(stream, { name: "Added", data: await tx.fold(stream, 0, count, { snapshots }) });
+      });
+    }
+    t.mock.timers.reset();
+    assert.equal((await store.read(stream)).at(-1).data, 4);
+    assert.equal(warnings.callCount(), 2);
+  });
+
+  test("a refusal after a fold counts only if the fold's stream is unchanged", async () => {
+    await fill(3);
+    const total = await store.decide(async (tx) => {
+      const total = await tx.fold(stream, 0, count, { snapshots });
+      if (total === 3) await fill(1);
+      assert.equal((await tx.read(stream)).length, total);
+      return total;
+    });
+    assert.equal(total, 4);
   });
 
   test("a signal ends a fold that waits for a snapshot", async () => {
