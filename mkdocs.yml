@@ -113,6 +113,7 @@ nav:
           - develop/feed.md
           - develop/read-models.md
           - develop/deploying-read-models.md
+          - develop/sqlalchemy.md
           - operate/kafka.md
       - Work:
           - develop/consumer-groups.md

@@ -162,7 +162,7 @@ class AsyncStore(BaseStore):
     ) -> None:
         """Applies each event exactly once to a SQL read model, until `stop` is set. See `Store.project`.
 
-        psycopg must be async. The statements of sqlite3 run on the event loop.
+        psycopg and a sessionmaker must be async. The statements of sqlite3 run on the event loop.
         """
         options = ProjectOptions(handler, filter, on_deletion, allow_expired, until_caught_up, schema, create_table)
         await Projection(self._pool, name, db, options, self._stop_condition(stop)).run()

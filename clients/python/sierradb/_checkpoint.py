@@ -29,7 +29,9 @@ class Checkpoint:
         if schema is not None and (not isinstance(schema, str) or not schema or "\0" in schema):
             raise ValueError(f"schema must be None or the name of a schema, not {schema!r}")
         self.name = name
-        self._schema = schema
+        self._requested_schema = schema
+        self._schema = schema  # after any translation
+        self._has_translations = False
         self._location: Location | None = None
         self._has_lost_a_race = False
 
@@ -46,7 +48,7 @@ class Checkpoint:
         if not self.is_found:
             with self._classified_errors(dialect):
                 async with dialect.reading(deadline):
-                    self._location = await dialect.find_table(self._schema)
+                    await self._locate(dialect)
         return self.is_found
 
     async def find_or_create(self, dialect: Dialect, deadline: Deadline, *, may_create: bool) -> None:
@@ -71,7 +73,8 @@ class Checkpoint:
         """Returns the latest committed token, or None if the row or a table that was never found is missing."""
         with self._classified_errors(dialect):
             async with dialect.reading(deadline):
-                self._location = self._location or await dialect.find_table(self._schema)
+                if not self.is_found:
+                    await self._locate(dialect)
                 return await self._select(dialect) if self.is_found else None
 
     async def insert(self, dialect: Dialect, deadline: Deadline) -> None:
@@ -120,6 +123,12 @@ class Checkpoint:
             f"DIVERGED the store no longer has events that the read model {self.name!r} has passed. {REBUILD}"
         )
 
+    async def _locate(self, dialect: Dialect) -> None:
+        translations = dialect.session.schema_translations()
+        self._has_translations = bool(translations)
+        self._schema = translations.get(self._requested_schema, self._requested_schema)
+        self._location = await dialect.find_table(self._schema)
+
     async def _select(self, dialect: Dialect, lock: str = "") -> str | None:
         select = f"SELECT token FROM {self.table} WHERE name = {dialect.parameter(1)} {lock}"
         rows = await dialect.session.query(select, self.name)
@@ -146,7 +155,14 @@ class Checkpoint:
         )
 
     def _warn_if_shared(self) -> None:
-        if self._schema is None and self._location and self._location.schema != self._location.current_schema:
+        if self._schema is None and self._has_translations:
+            log.warning(
+                "schema_translate_map does not apply to the table %s, so read models of the name %r with other maps "
+                "share one checkpoint: pass schema to choose the table",
+                TABLE,
+                self.name,
+            )
+        elif self._schema is None and self._location and self._location.schema != self._location.current_schema:
             log.warning(
                 "the read model %r uses the table %s in the schema %r, and not in the current schema %r, so read "
                 "models of that name in other schemas share its checkpoint: pass schema to choose the table",

@@ -9,7 +9,7 @@ from typing import Protocol
 
 from ._call import Call
 from ._checkpoint import Checkpoint, TableMissingError
-from ._database import Database, is_function, is_sqlite
+from ._database import Database, depends_on_context, is_sqlite
 from ._deadline import Deadline
 from ._errors import DivergedError, SierraError
 from ._permits import Permits
@@ -76,7 +76,7 @@ async def polls_of(pool: Pool, name: str, db: Db, schema: str | None) -> AsyncIt
     if is_sqlite(db) and not pool.is_async:  # the connection can be tied to the caller's thread
         yield _Reader(pool, name, db, schema, lambda: False)
         return
-    key = (name, schema, _identity_of(db))
+    key = (name, schema, _identity_of(db, pool))
     pool.adopt()
     with pool.checkpoint_polls_lock:
         polls = pool.checkpoint_polls.get(key)
@@ -89,9 +89,8 @@ async def polls_of(pool: Pool, name: str, db: Db, schema: str | None) -> AsyncIt
         await polls.leave()
 
 
-def _identity_of(db: Db) -> Hashable:
-    """A function can select its database by a context variable, such as the tenant of a request."""
-    if not is_function(db):
+def _identity_of(db: Db, pool: Pool) -> Hashable:
+    if not depends_on_context(db, pool):
         return id(db)
     variables = frozenset((variable, id(value)) for variable, value in copy_context().items())
     return db if inspect.ismethod(db) else id(db), variables

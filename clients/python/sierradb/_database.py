@@ -1,6 +1,5 @@
 """Turns the argument `db` into sessions. Imports a driver only if the application already has."""
 
-import sys
 import threading
 from abc import ABC, abstractmethod
 from collections.abc import AsyncIterator, Callable, Iterator
@@ -18,7 +17,7 @@ from ._permits import Permits
 from ._pool import Pool
 from ._postgres_dialect import PostgresDialect
 from ._reservation import Reservation
-from ._session import Db, Silence, TemporaryFailure
+from ._session import Db, Silence, TemporaryFailure, is_instance
 
 Alternative: TypeAlias = Callable[[Callable[[], bool]], "Database"]  # takes the condition for a stop
 
@@ -49,9 +48,14 @@ class Database(ABC):
             return _SharedConnection(db, pool, is_stopped)
         if _is_psycopg(db):
             return _ReplaceableConnection(db, pool, is_stopped, runs_handlers=runs_handlers)
+        if _is_sessionmaker(db):
+            from ._sqlalchemy_database import EngineDatabase
+            from ._sqlalchemy_maker import Maker
+
+            return EngineDatabase(Maker(db, is_async=pool.is_async), pool, is_stopped)
         if hasattr(db, "getconn"):
-            return _ConnectionPool(db, pool, is_stopped)
-        if is_function(db):
+            return ConnectionPool(db, pool, is_stopped)
+        if _is_function(db):
             return _ConnectionFactory(db, pool, is_stopped)
         raise _unsupported(db)
 
@@ -61,19 +65,20 @@ class Database(ABC):
         try:
             dialect = await self._acquire(deadline)
         except Exception as error:
-            if _is_instance(error, "psycopg.errors", "ConnectionTimeout"):
+            if is_instance(error, "psycopg.errors", "ConnectionTimeout"):
                 raise Silence(error) from error
-            if _is_unavailable(error):
+            if self._is_unavailable(error):
                 raise TemporaryFailure(error) from error
             raise
         is_unusable = False
         try:
             yield dialect
         except Exception as error:
-            is_unusable = dialect.session.is_lost() or any(map(dialect.is_connection_unusable, _causes(error)))
+            is_unusable = dialect.session.is_lost() or any(map(dialect.is_connection_unusable, causes(error)))
             if is_unusable:
+                self._on_loss()
                 raise TemporaryFailure(self._describe_loss(error.__cause__ or error)) from error
-            if not isinstance(error, TemporaryFailure) and any(map(dialect.is_temporary, _causes(error))):
+            if not isinstance(error, TemporaryFailure) and any(map(dialect.is_temporary, causes(error))):
                 raise TemporaryFailure(error.__cause__ or error) from error
             raise
         finally:
@@ -104,6 +109,12 @@ class Database(ABC):
     @abstractmethod
     async def _release(self, dialect: Dialect) -> None: ...
 
+    def _is_unavailable(self, error: BaseException) -> bool:
+        return _is_unavailable(error)
+
+    def _on_loss(self) -> None:
+        return
+
     def _describe_loss(self, error: BaseException) -> str:
         return str(error)
 
@@ -113,7 +124,7 @@ class Database(ABC):
             from ._sqlite_dialect import SqliteDialect
 
             return SqliteDialect(SqliteSession(connection, self._pool))
-        if _is_instance(connection, "psycopg", "AsyncConnection" if self._pool.is_async else "Connection"):
+        if is_instance(connection, "psycopg", "AsyncConnection" if self._pool.is_async else "Connection"):
             from ._psycopg import PsycopgSession
 
             return PostgresDialect(PsycopgSession(connection, self._pool.watchdog, self._is_stopped))
@@ -141,7 +152,7 @@ class _ConnectionFactory(Database):
         try:
             connection = await self._connect()
         except Exception as error:
-            self._is_remote = _is_instance(error, "psycopg", "Error")
+            self._is_remote = is_instance(error, "psycopg", "Error")
             raise
         self._is_remote = _is_psycopg(connection)
         return connection
@@ -177,7 +188,7 @@ class _SecondConnection(_ConnectionFactory):
         return connection
 
 
-class _ConnectionPool(Database):
+class ConnectionPool(Database):
     """Borrows a connection for each transaction."""
 
     def __init__(self, db: Db, pool: Pool, is_stopped: Callable[[], bool]) -> None:
@@ -199,7 +210,7 @@ class _ConnectionPool(Database):
             await self._reservation.give_back(await self._pool.result_of(self._db.getconn()))
 
     def alternatives(self, busy: Dialect) -> list[Alternative]:
-        return [partial(_ConnectionPool, self._db, self._pool), *super().alternatives(busy)]
+        return [partial(ConnectionPool, self._db, self._pool), *super().alternatives(busy)]
 
     async def _acquire(self, deadline: Deadline) -> Dialect:
         connection = await self._reservation.borrow(self._pool, deadline)
@@ -313,36 +324,46 @@ class _ReplaceableConnection(_ConnectionCopy):
         return f"{error} (if the database has moved to another host, {_USE_POOL}, because {_ONE_ADDRESS})"
 
 
-def is_function(db: Db) -> bool:
+def depends_on_context(db: Db, pool: Pool) -> bool:
+    """Returns whether code of the application can select the database or schema, such as the tenant of a request."""
+    if _is_sessionmaker(db):
+        from ._sqlalchemy_maker import Maker
+
+        return Maker(db, is_async=pool.is_async).has_listeners()
+    return _is_function(db)
+
+
+def _is_sessionmaker(db: Db) -> bool:
+    is_async = is_instance(db, "sqlalchemy.ext.asyncio", "async_sessionmaker")
+    return is_async or is_instance(db, "sqlalchemy.orm", "sessionmaker")
+
+
+def _is_function(db: Db) -> bool:
     return callable(db) and not is_sqlite(db) and not hasattr(db, "getconn")
 
 
 def is_sqlite(db: Db) -> bool:
-    return _is_instance(db, "sqlite3", "Connection")
+    return is_instance(db, "sqlite3", "Connection")
 
 
 def _is_psycopg(db: Db) -> bool:
-    return _is_instance(db, "psycopg", "BaseConnection")
+    return is_instance(db, "psycopg", "BaseConnection")
 
 
-def _is_instance(value: object, module: str, name: str) -> bool:
-    return isinstance(value, getattr(sys.modules.get(module), name, ()))
-
-
-def _is_unavailable(error: Exception) -> bool:
+def _is_unavailable(error: BaseException) -> bool:
     """Returns whether another attempt to connect can succeed."""
-    if _is_instance(error, "sqlite3", "Error"):
+    if is_instance(error, "sqlite3", "Error"):
         from ._sqlite_dialect import is_busy
 
         return is_busy(error)
     return (
-        _is_instance(error, "psycopg", "OperationalError")
-        and not _is_instance(error, "psycopg_pool", "PoolClosed")
+        is_instance(error, "psycopg", "OperationalError")
+        and not is_instance(error, "psycopg_pool", "PoolClosed")
         and not any(failure in str(error) for failure in _PERMANENT_LOGIN_FAILURES)
     )
 
 
-def _causes(error: BaseException | None) -> Iterator[BaseException]:
+def causes(error: BaseException | None) -> Iterator[BaseException]:
     seen = set()
     while error is not None and id(error) not in seen:
         seen.add(id(error))
@@ -353,5 +374,6 @@ def _causes(error: BaseException | None) -> Iterator[BaseException]:
 def _unsupported(db: object) -> TypeError:
     return TypeError(
         f"cannot use {type(db).__module__}.{type(db).__name__} as db: pass a connection of sqlite3 or psycopg, a pool "
-        "of psycopg, or a function that opens a connection. psycopg must be async for AsyncStore, and not for Store"
+        "of psycopg, a function that opens such a connection, or a sessionmaker of SQLAlchemy. psycopg and the "
+        "sessionmaker must be async for AsyncStore, and not for Store"
     )

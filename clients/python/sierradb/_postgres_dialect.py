@@ -55,7 +55,7 @@ _FIND_TABLE = """
 
 _IDLE_SECONDS = """
     SELECT CASE WHEN state LIKE 'idle%' THEN extract(epoch FROM clock_timestamp() - state_change) ELSE 0 END::float8
-    FROM pg_stat_activity WHERE pid = $1::integer AND pid <> pg_backend_pid()"""
+    FROM pg_stat_activity WHERE pid = $1::text::integer AND pid <> pg_backend_pid()"""
 
 
 class _IdleTimeout(NamedTuple):
@@ -99,7 +99,7 @@ class PostgresDialect(Dialect):
     @asynccontextmanager
     async def running_handlers(self) -> AsyncIterator[None]:
         await self.session.execute(f"{self._restore_lock_timeout()}; {_PREVENT_COMMIT}")
-        with self.session.supervising_handlers():
+        async with self.session.supervising_handlers():
             yield
         restore_search_path = _RESTORE_SEARCH_PATH.format(original=_literal(self._search_path))
         try:

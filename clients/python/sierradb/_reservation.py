@@ -17,6 +17,10 @@ _reservations: WeakValueDictionary[int, "Reservation"] = WeakValueDictionary()
 _reservations_lock = threading.Lock()
 
 
+class PoolTimeout(Exception):
+    """The pool has had no free connection. psycopg_pool has an error of the same name."""
+
+
 @dataclass(eq=False)
 class _Borrower:
     served: Signal

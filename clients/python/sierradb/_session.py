@@ -1,13 +1,14 @@
 """What a read model needs from one connection of the application's driver."""
 
+import sys
 from abc import ABC, abstractmethod
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import AbstractAsyncContextManager, AbstractContextManager, nullcontext
 from typing import Any, TypeAlias
 
 from ._deadline import Deadline
 
-Db: TypeAlias = Any  # a connection, a pool or a function: the client depends on no driver
+Db: TypeAlias = Any  # a connection, a pool, a function or a sessionmaker: the client depends on no driver
 
 LOCK_WAIT_SECONDS = 5  # for a lock or a free connection, before the next attempt
 
@@ -53,7 +54,7 @@ class Session(ABC):
         """Commits unless the code inside raises. Rejects a connection that is inside a transaction."""
 
     @abstractmethod
-    def supervising_handlers(self) -> AbstractContextManager[None]:
+    def supervising_handlers(self) -> AbstractAsyncContextManager[None]:
         """Surrounds the application's code, and detects or prevents the mistakes that are specific to the driver."""
 
     @abstractmethod
@@ -67,6 +68,10 @@ class Session(ABC):
     async def finish_call(self) -> None:
         """Follows each call of the application's code."""
         self.check_transaction()
+
+    def schema_translations(self) -> Mapping[str | None, str | None]:
+        """Returns the schemas that replace the application's schema names in the current transaction."""
+        return {}
 
     def sql_state(self, error: BaseException) -> str:
         """Returns the SQLSTATE of a driver's error, or an empty string."""
@@ -86,6 +91,11 @@ class Session(ABC):
     def cut_when(self, is_overdue: Callable[[], bool]) -> AbstractContextManager[None]:
         """Cuts a network connection if the condition becomes true while the code inside runs."""
         return nullcontext()
+
+
+def is_instance(value: object, module: str, name: str) -> bool:
+    """Checks for a class of an optional package without importing that package."""
+    return isinstance(value, getattr(sys.modules.get(module), name, ()))
 
 
 def as_text(value: str | bytes) -> str:

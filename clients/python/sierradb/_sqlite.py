@@ -2,16 +2,18 @@
 
 import sqlite3
 import sys
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import asynccontextmanager, closing, contextmanager
 from functools import cached_property
 from typing import Any
 
-from ._blocking import call_in_thread
+from ._blocking import call_in_thread, resolve
 from ._deadline import Deadline
 from ._pool import Pool
 from ._session import IN_TRANSACTION, TRANSACTION_RULE, Session
 from ._sqlite_dialect import is_busy
+
+NO_AUTHORIZER = None if sys.version_info >= (3, 11) else lambda *_: sqlite3.SQLITE_OK
 
 _LOCK_POLL_SECONDS = 0.005
 
@@ -25,11 +27,10 @@ class SqliteSession(Session):
     async def query(self, sql: str, *values: str) -> list[Any]:
         if self.connection.in_transaction:
             return self._query(sql, *values)
-        return await self._query_when_unlocked(self._read_deadline, sql, *values)
+        return await query_when_unlocked(self._query, self._pool, self._read_deadline, sql, *values)
 
     async def execute(self, sql: str, *values: str) -> int:
-        with closing(self.connection.cursor()) as cursor:
-            return int(cursor.execute(sql, values).rowcount)
+        return count_changes(self.connection, sql, *values)
 
     @asynccontextmanager
     async def reading(self, deadline: Deadline) -> AsyncIterator[bool]:
@@ -40,7 +41,7 @@ class SqliteSession(Session):
     @asynccontextmanager
     async def transaction(self, deadline: Deadline) -> AsyncIterator[None]:
         with self._outside_transaction():
-            await self._query_when_unlocked(deadline, "BEGIN IMMEDIATE")
+            await query_when_unlocked(self._query, self._pool, deadline, "BEGIN IMMEDIATE")
             try:
                 yield
                 self._query("COMMIT")
@@ -71,8 +72,8 @@ class SqliteSession(Session):
         finally:
             self.connection.autocommit = False
 
-    @contextmanager
-    def supervising_handlers(self) -> Iterator[None]:
+    @asynccontextmanager
+    async def supervising_handlers(self) -> AsyncIterator[None]:
         """An early commit would store the token with only a part of its page."""
         if self._allows_other_threads:
             # An authorizer could deadlock with the GIL. This unfinished statement blocks commits, but also savepoints.
@@ -83,31 +84,43 @@ class SqliteSession(Session):
         try:
             yield
         finally:
-            self.connection.set_authorizer(None if sys.version_info >= (3, 11) else lambda *_: sqlite3.SQLITE_OK)
+            self.connection.set_authorizer(NO_AUTHORIZER)
 
     @cached_property
     def _allows_other_threads(self) -> bool:
         """sqlite3 does not expose `check_same_thread`."""
         return call_in_thread(self.connection.cursor).exception() is None
 
-    async def _query_when_unlocked(self, deadline: Deadline, sql: str, *values: str) -> list[Any]:
-        """Replaces the waiting of SQLite, which would ignore the deadline and block an event loop."""
-        ((busy_millis,),) = self._query("PRAGMA busy_timeout")
-        while True:
-            self._query("PRAGMA busy_timeout = 0")
-            try:
-                return self._query(sql, *values)
-            except sqlite3.OperationalError as error:
-                if not is_busy(error) or not deadline.remaining():
-                    raise
-            finally:
-                self._query(f"PRAGMA busy_timeout = {busy_millis}")
-            await self._pool.sleep(_LOCK_POLL_SECONDS)
-
     def _query(self, sql: str, *values: str) -> list[Any]:
-        with closing(self.connection.cursor()) as cursor:
-            cursor.row_factory = None
-            return list(cursor.execute(sql, values))
+        return fetch_all(self.connection, sql, *values)
+
+
+def fetch_all(connection: sqlite3.Connection, sql: str, *values: str) -> list[Any]:
+    with closing(connection.cursor()) as cursor:
+        cursor.row_factory = None
+        return list(cursor.execute(sql, values))
+
+
+def count_changes(connection: sqlite3.Connection, sql: str, *values: str) -> int:
+    with closing(connection.cursor()) as cursor:
+        return int(cursor.execute(sql, values).rowcount)
+
+
+async def query_when_unlocked(
+    query: Callable[..., object], pool: Pool, deadline: Deadline, sql: str, *values: str
+) -> list[Any]:
+    """Replaces the waiting of SQLite, which would ignore the deadline and block an event loop."""
+    ((busy_millis,),) = await resolve(query("PRAGMA busy_timeout"))
+    while True:
+        await resolve(query("PRAGMA busy_timeout = 0"))
+        try:
+            return list(await resolve(query(sql, *values)))
+        except sqlite3.OperationalError as error:
+            if not is_busy(error) or not deadline.remaining():
+                raise
+        finally:
+            await resolve(query(f"PRAGMA busy_timeout = {busy_millis}"))
+        await pool.sleep(_LOCK_POLL_SECONDS)
 
 
 def _deny_transactions(action: int, *details: object) -> int:

@@ -30,7 +30,7 @@ class SqliteDialect(Dialect):
     @asynccontextmanager
     async def running_handlers(self) -> AsyncIterator[None]:
         await self.session.execute("SAVEPOINT sierradb_page")
-        with self.session.supervising_handlers():
+        async with self.session.supervising_handlers():
             yield
         try:
             await self.session.execute("RELEASE sierradb_page")

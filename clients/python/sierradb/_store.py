@@ -199,7 +199,8 @@ class Store(BaseStore):
 
         Args:
             name: Identifies the checkpoint in the table `sierradb_read_models`, and the lag in the server's metrics.
-            db: A connection of sqlite3 or psycopg, a pool of psycopg, or a function that opens a connection.
+            db: A connection of sqlite3 or psycopg, a pool of psycopg, a function that opens a connection, or a
+                sessionmaker of SQLAlchemy, in which case the handlers receive a session.
             handler: Receives a connection inside the page's transaction, and an event of the application.
                 A page can be rolled back and repeated, so the handler must have no other effects.
             on_deletion: Like `handler`, for the tombstones `StreamErased` and `StreamTrimmed`. Part of the filter.

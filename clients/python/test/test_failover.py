@@ -84,7 +84,7 @@ def test_malformed_statement_of_a_handler_is_no_lost_connection(catch_up, db):
 
 
 def test_silence_after_a_statement_of_the_client(project, driver, proxy, open_db, monkeypatch):
-    monkeypatch.setattr("sierradb._psycopg._REPLY_SECONDS", 0.2)
+    monkeypatch.setattr("sierradb._time_limits._REPLY_SECONDS", 0.2)
     pending = [proxy.silence]
     project(
         partial(driver.connect, proxy.dsn),

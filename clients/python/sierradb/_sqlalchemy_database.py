@@ -1,0 +1,60 @@
+"""Turns a sessionmaker into sessions."""
+
+from collections.abc import Callable
+from functools import partial
+
+from ._connect import ConnectionAttempt
+from ._database import Alternative, ConnectionPool, Database, causes
+from ._deadline import Deadline
+from ._dialect import Dialect
+from ._pool import Pool
+from ._session import Db
+from ._sqlalchemy_drivers import dialect_on, is_asyncpg_unavailable
+from ._sqlalchemy_maker import Maker
+from ._sqlalchemy_pool import Checkout, EnginePool
+from ._sqlalchemy_session import SqlAlchemySession
+
+
+class EngineDatabase(ConnectionPool):
+    """Borrows from the engine's pool."""
+
+    def __init__(self, maker: Maker, pool: Pool, is_stopped: Callable[[], bool]) -> None:
+        super().__init__(EnginePool.of(maker.engine), pool, is_stopped)
+        self._maker = maker
+
+    def alternatives(self, busy: Dialect) -> list[Alternative]:
+        return [partial(kind, self._maker, self._pool) for kind in (EngineDatabase, _ExtraConnection)]
+
+    def _is_unavailable(self, error: BaseException) -> bool:
+        is_unavailable = is_asyncpg_unavailable if self._maker.engine.driver == "asyncpg" else super()._is_unavailable
+        return any(map(is_unavailable, causes(error)))
+
+    def _on_loss(self) -> None:
+        """Replaces the pool's other connections at their next checkout, as SQLAlchemy does after a disconnection.
+
+        These connections lead to the same server, and `pool_pre_ping` has no time limit.
+        """
+        self._maker.engine.pool._invalidate(None)
+
+    def _session_on(self, connection: Db) -> Dialect:
+        return dialect_on(self._maker, connection, self._pool, self._is_stopped)
+
+    async def _release(self, dialect: Dialect) -> None:
+        await self._reservation.give_back(_checkout_of(dialect))
+
+
+class _ExtraConnection(Database):
+    """Connects like the engine, but outside its pool."""
+
+    async def _acquire(self, deadline: Deadline) -> Dialect:
+        engine = self._db.engine
+        attempt = ConnectionAttempt(self._pool, partial(Checkout.take, engine, engine.pool.recreate()))
+        return dialect_on(self._db, await attempt.result(deadline), self._pool, self._is_stopped)
+
+    async def _release(self, dialect: Dialect) -> None:
+        await _checkout_of(dialect).close()
+
+
+def _checkout_of(dialect: Dialect) -> Checkout:
+    assert isinstance(dialect.session, SqlAlchemySession)
+    return dialect.session.checkout
