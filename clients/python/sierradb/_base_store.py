@@ -8,7 +8,7 @@ from typing import ClassVar, TypeVar
 from ._call import Call
 from ._deadline import Deadline, require_seconds
 from ._endpoint import Endpoint
-from ._pool import AsyncPool, BlockingPool
+from ._pool import AsyncPool, BlockingPool, Pool
 
 S = TypeVar("S", bound="BaseStore")
 
@@ -17,7 +17,7 @@ class BaseStore:
     _is_async: ClassVar[bool]
 
     def __init__(self, endpoints: Sequence[Endpoint], timeout: float) -> None:
-        self._pool = AsyncPool(endpoints) if self._is_async else BlockingPool(endpoints)
+        self._pool = self._new_pool(endpoints)
         self._timeout = require_seconds("timeout", timeout)
 
     @classmethod
@@ -34,6 +34,9 @@ class BaseStore:
         store = cls.__new__(cls)
         BaseStore.__init__(store, endpoints, timeout)
         return store
+
+    def _new_pool(self, endpoints: Sequence[Endpoint]) -> Pool:
+        return AsyncPool(endpoints) if self._is_async else BlockingPool(endpoints)
 
     def _new_call(self) -> Call:
         self._pool.require_open()

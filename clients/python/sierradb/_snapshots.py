@@ -18,6 +18,7 @@ from ._writes import Write
 _NAME = "Snapshot"
 _REQUEST_SECONDS = 2
 _LOOKUP_PAGES = (1, 3, 12)  # the newest snapshot usually fits
+_MAX_BYTES = 32 * 2**20  # by default, the server closes the connection after a larger payload
 _MAX_WARNINGS = 100
 
 
@@ -96,7 +97,10 @@ class SnapshotCache:
         may_be_stored = False
         with self._attempting("store") as call:
             metadata = {**self._label, "last_version": last.version, "last_event_id": str(last.id)}
-            write = Write.append(self._stream, NewEvent(_NAME, self._format.dump(state), metadata))
+            payload = self._format.dump(state)
+            if len(payload) > _MAX_BYTES:
+                raise UnsupportedState("the state is larger than 32 MB")
+            write = Write.append(self._stream, NewEvent(_NAME, payload, metadata))
             if not await self._is_intact(call, last):  # matters for a user who cannot erase
                 return
             try:

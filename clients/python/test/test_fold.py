@@ -276,6 +276,13 @@ def test_state_that_does_not_read_back_warns_once(store, stream, stored, caplog)
     assert stored() == []
 
 
+def test_oversized_state_is_not_sent(store, stream, stored, monkeypatch, caplog):
+    monkeypatch.setattr("sierradb._snapshots._MAX_BYTES", 10)
+    store.append(stream, *[EVENT] * 3)
+    assert (applied(store, stream), stored()) == ([0, 1, 2], [])
+    assert "larger than" in caplog.text
+
+
 def test_missing_permission_fails_no_decision(restricted, stream, stored, caplog):
     def decision(tx):
         tx.append(stream, *[EVENT] * 3)
