@@ -37,13 +37,13 @@ class AsyncStore(BaseStore):
 
     _is_async = True
 
-    def __init__(self, redis: Redis, *, timeout: float = 30) -> None:
+    def __init__(self, redis: Redis, *, timeout: float = 30, tracing: bool = False) -> None:
         """Copies the connection settings of a client, which the store neither uses nor changes."""
         if not isinstance(redis, Redis):
             raise TypeError(
                 "AsyncStore needs a client of redis.asyncio: use Store, or pass a URL to AsyncStore.connect"
             )
-        super().__init__([Endpoint.of_client(redis)], timeout)
+        super().__init__([Endpoint.of_client(redis)], timeout, tracing)
 
     async def __aenter__(self: S) -> S:
         return self

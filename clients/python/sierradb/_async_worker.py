@@ -63,9 +63,11 @@ class AsyncWorker(BaseWorker):
             self._fail(error)
 
     async def _handle(self, event: Event) -> None:
+        if self._skips(event):
+            return
         try:
-            with self._time_limit(), _cancel_after(self._member.options.timeout):
-                result = await resolve(self._call_handler(event))
+            with self._span(event), self._time_limit(), _cancel_after(self._member.options.timeout):
+                result = await resolve(self._handler(event))
         except (Exception, asyncio.CancelledError) as error:
             if isinstance(error, asyncio.CancelledError):
                 await asyncio.sleep(0)  # asyncio.run cancels all tasks at once, and the worker may notice last

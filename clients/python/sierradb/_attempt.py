@@ -9,6 +9,7 @@ from ._call import Call, log
 from ._errors import SierraError, TrimmedError, WrongVersionError
 from ._events import Event, NewEvent, reparse
 from ._fold import Fold, Overtaken
+from ._metadata import Metadata
 from ._protocol import EMPTY, Command
 from ._reads import History, Range, current_versions, load
 from ._writes import Appended, Write, commit, condition, try_append_many
@@ -19,7 +20,7 @@ T = TypeVar("T")
 class Attempt:
     """Collects writes, and stores them only if no stream that was read has changed."""
 
-    def __init__(self, call: Call, metadata: bytes, earlier: Mapping[Range, History]) -> None:
+    def __init__(self, call: Call, metadata: Metadata, earlier: Mapping[Range, History]) -> None:
         self.is_finished = False
         self.contended_stream: str | None = None  # the cause of a conflict, if known
         self._call = call

@@ -9,6 +9,7 @@ from ._call import Call
 from ._deadline import Deadline, require_seconds
 from ._endpoint import Endpoint
 from ._pool import AsyncPool, BlockingPool, Pool
+from ._tracing import tracing_for
 
 S = TypeVar("S", bound="BaseStore")
 
@@ -16,23 +17,28 @@ S = TypeVar("S", bound="BaseStore")
 class BaseStore:
     _is_async: ClassVar[bool]
 
-    def __init__(self, endpoints: Sequence[Endpoint], timeout: float) -> None:
+    def __init__(self, endpoints: Sequence[Endpoint], timeout: float, tracing: bool) -> None:
         self._pool = self._new_pool(endpoints)
+        self._pool.tracing = tracing_for(tracing)
         self._timeout = require_seconds("timeout", timeout)
 
     @classmethod
-    def connect(cls: type[S], url: str, /, *more_urls: str, timeout: float = 30, **options: object) -> S:
+    def connect(
+        cls: type[S], url: str, /, *more_urls: str, timeout: float = 30, tracing: bool = False, **options: object
+    ) -> S:
         """Returns a store that connects on demand, and moves to the next URL after an error or silence.
 
         Args:
             url: `redis://user:password@host:port`, or `rediss://...` for TLS.
             more_urls: Other nodes of the same cluster.
             timeout: The seconds for which a read, write or decision retries.
+            tracing: Stores the current trace of OpenTelemetry in the metadata of new events, and runs each handler
+                in a span that links to the trace of its event.
             options: Connection options of redis-py, such as `password`, `ssl_ca_certs` or `max_connections`.
         """
         endpoints = [Endpoint.of_url(each, options, is_async=cls._is_async) for each in (url, *more_urls)]
         store = cls.__new__(cls)
-        BaseStore.__init__(store, endpoints, timeout)
+        BaseStore.__init__(store, endpoints, timeout, tracing)
         return store
 
     def _new_pool(self, endpoints: Sequence[Endpoint]) -> Pool:

@@ -3,7 +3,7 @@
 import math
 from abc import ABC, abstractmethod
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 
 from ._call import log
@@ -71,8 +71,14 @@ class BaseWorker(ABC):
     def _begin(self) -> Event | None:
         return None if self._member.is_stopped() else self._schedule.begin()
 
-    def _call_handler(self, event: Event) -> object:
-        return None if is_snapshot(event) else self._handler(event)
+    def _skips(self, event: Event) -> bool:
+        """Acknowledges a snapshot of `fold` without its handler."""
+        if is_skipped := is_snapshot(event):
+            self._schedule.finish(event)
+        return is_skipped
+
+    def _span(self, event: Event) -> AbstractContextManager[None]:
+        return self._pool.tracing.handling(self._member.group, event)
 
     @contextmanager
     def _time_limit(self) -> Iterator[None]:

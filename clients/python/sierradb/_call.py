@@ -33,6 +33,7 @@ class Call:
         pool.adopt()
         self.consistent_scan = pool.consistent_scan
         self.append_many = pool.append_many
+        self.tracing = pool.tracing
         self.turns = pool.turns
         self._pool = pool
         self._deadline = deadline

@@ -9,6 +9,7 @@ from ._call import Call
 from ._errors import KeyReusedError, RetryTimeoutError, SierraError
 from ._events import ERASED, Event, NewEvent
 from ._json import Json, parse, serialize
+from ._metadata import Metadata
 from ._reads import Range
 from ._turns import Contender
 from ._writes import Appended
@@ -48,7 +49,7 @@ class Execution:
         self._call = call
         self._key = key
         self._digest = _digest(fingerprint)
-        self.attempt = Attempt(call, serialize(metadata), earlier={})
+        self.attempt = Attempt(call, Metadata(metadata, call.tracing.capture()), earlier={})
         self._contender = Contender(call.turns)
 
     def __enter__(self) -> "Execution":

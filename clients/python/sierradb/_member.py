@@ -62,8 +62,8 @@ class Member:
         self, pool: Pool, group: str, name: str | None, options: WorkOptions, is_stopped: Callable[[], bool]
     ) -> None:
         self.options = options
+        self.group = group
         self._pool = pool
-        self._group = group
         self._name = _unique_name() if name is None else name
         self._is_stop_requested = is_stopped
         self._grace_period: Deadline | None = None
@@ -93,7 +93,7 @@ class Member:
 
     async def poll_if_ready(self) -> bool:
         """Settles the page and loads the next. Returns False if the page must wait for its handlers."""
-        group = Group(self._pool, self._group, self.is_stopped)
+        group = Group(self._pool, self.group, self.is_stopped)
         if self.is_stopped() or not self.schedule.try_seal(can_hold=self._hold.is_available()):
             return False
         try:
@@ -114,7 +114,7 @@ class Member:
             return
         call = Call(self._pool, Deadline(_REQUEST_SECONDS, lambda: not self._needs_extension()), is_consumer=True)
         try:
-            (is_member,) = await call.send([("EGROUP", self._group, "EXTEND", self._name, _EXTENSION_MILLIS)])
+            (is_member,) = await call.send([("EGROUP", self.group, "EXTEND", self._name, _EXTENSION_MILLIS)])
         except SierraError as error:
             if self._needs_extension():
                 log.warning("cannot extend the page, so another member may also receive its events: %s", error)
@@ -134,7 +134,7 @@ class Member:
                     raise
                 await self._settle(Deadline(_REQUEST_SECONDS), "LEAVE")  # the pool has moved on from a silent node
         except SierraError as error:
-            log.warning("cannot leave the group %r, so its last page may be delivered again: %s", self._group, error)
+            log.warning("cannot leave the group %r, so its last page may be delivered again: %s", self.group, error)
 
     def _needs_extension(self) -> bool:
         return self.schedule.is_running() and not self._is_polling and not self._is_superseded
@@ -146,7 +146,7 @@ class Member:
                 self.schedule.decline_rest()
                 await self._poll(deadline, self.schedule.holds() if self._hold.is_available() else [])
         except SierraError as error:
-            log.warning("the group %r may deliver some handled events again: %s", self._group, error)
+            log.warning("the group %r may deliver some handled events again: %s", self.group, error)
 
     async def _poll(self, deadline: Deadline, holds: list[Argument]) -> None:
         count = max(_PAGE_EVENTS, self.options.concurrency)
@@ -188,17 +188,17 @@ class Member:
 
     async def _create_missing_group(self, call: Call) -> None:
         try:
-            await call.send([("EGROUP", self._group, "EXTEND", self._name, 1)])  # only tests whether the group exists
+            await call.send([("EGROUP", self.group, "EXTEND", self._name, 1)])  # only tests whether the group exists
         except SierraError as error:
             if error.code != "NOTFOUND":
                 raise
-            await call.send([("EGROUP", self._group, *self._delivery_limit)])
+            await call.send([("EGROUP", self.group, *self._delivery_limit)])
 
     def _command(self, can_release: bool) -> Command:
         return (
             "EFEED",
             "GROUP",
-            self._group,
+            self.group,
             self._name,
             *self.schedule.settlement(can_release=can_release),
             *self._delivery_limit,

@@ -24,6 +24,7 @@ from ._protocol import contains
 from ._shortcut import Shortcut
 from ._signal import AsyncSignal, BlockingSignal, Signal
 from ._tls import TlsContexts
+from ._tracing import Tracing
 from ._turns import Turns
 from ._watchdog import Watchdog
 
@@ -52,6 +53,7 @@ class Pool(ABC):
         self.consistent_scan = Shortcut()
         self.append_many = Shortcut()
         self.divergence_check = Shortcut()
+        self.tracing = Tracing()
         self.snapshot_warnings: dict[str, object] = {}  # by cause
         self._slot_count = min(endpoints[0].max_connections, _MAX_SLOTS)
         self._owner: object = None

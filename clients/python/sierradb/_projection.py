@@ -260,12 +260,13 @@ class Projection:
                 raise _Stopped
             progress.calls += 1
             try:
-                result = function(connection, event)
-                if type(result) is not plain_type:
-                    result = await self._pool.result_of(result)
-                    refuse_generator(result)
-                    plain_type = type(result)
-                await session.finish_call()
+                with self._pool.tracing.handling(self._name, event):
+                    result = function(connection, event)
+                    if type(result) is not plain_type:
+                        result = await self._pool.result_of(result)
+                        refuse_generator(result)
+                        plain_type = type(result)
+                    await session.finish_call()
             except Exception as error:
                 step = f"apply {event.name}, version {event.version} of {event.stream!r}"
                 raise failure_of(self._name, step, error, event) from error

@@ -9,7 +9,7 @@ from ._call import Call, log
 from ._errors import RetryTimeoutError, SierraError, WrongVersionError
 from ._events import ERASED, ROW_FIELDS, Event, NewEvent, decode
 from ._fold_kind import kind_of
-from ._json import parse
+from ._metadata import fields_of
 from ._protocol import EMPTY, Argument, Command, as_map, as_version
 from ._reads import History, Range, load
 from ._state_json import StateFormat, UnsupportedState
@@ -53,15 +53,7 @@ class Snapshot(NamedTuple):
 
 def is_snapshot(event: Event) -> bool:
     """Returns whether `fold` has stored the event, in any language."""
-    return event.name == _NAME and event.stream.endswith("~") and "fold" in _metadata_of(event)
-
-
-def _metadata_of(event: Event) -> dict[str, Any]:
-    try:
-        metadata = parse(event.metadata)
-    except (ValueError, RecursionError):
-        return {}
-    return metadata if isinstance(metadata, dict) else {}
+    return event.name == _NAME and event.stream.endswith("~") and "fold" in fields_of(event)
 
 
 class SnapshotCache:
@@ -141,7 +133,7 @@ class SnapshotCache:
         return None
 
     def _read(self, event: Event, state_format: StateFormat) -> Snapshot | None:
-        metadata = _metadata_of(event)
+        metadata = fields_of(event)
         if event.name != _NAME or any(metadata.get(key) != value for key, value in self._label.items()):
             return None
         match metadata:

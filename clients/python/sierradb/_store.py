@@ -36,13 +36,13 @@ class Store(BaseStore):
 
     _is_async = False
 
-    def __init__(self, redis: Redis, *, timeout: float = 30) -> None:
+    def __init__(self, redis: Redis, *, timeout: float = 30, tracing: bool = False) -> None:
         """Copies the connection settings of a client, which the store neither uses nor changes."""
         if isinstance(redis, AsyncRedis):
             raise TypeError("Store cannot use a client of redis.asyncio: use AsyncStore")
         if isinstance(redis, str):
             raise TypeError("Store needs a client of redis-py: pass a URL to Store.connect")
-        super().__init__([Endpoint.of_client(redis)], timeout)
+        super().__init__([Endpoint.of_client(redis)], timeout, tracing)
 
     def __enter__(self: S) -> S:
         return self

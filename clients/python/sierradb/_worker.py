@@ -65,9 +65,11 @@ class Worker(BaseWorker):
             event = self._begin()
 
     def _handle(self, event: Event) -> None:
+        if self._skips(event):
+            return
         try:
-            with self._time_limit():
-                result = copy_context().run(self._call_handler, event)  # no variable leaks into the next event
+            with self._span(event), self._time_limit():
+                result = copy_context().run(self._handler, event)  # no variable leaks into the next event
         except Exception as error:
             self._reject(event, error)
         except BaseException as error:

@@ -11,6 +11,7 @@ from ._call import Call
 from ._errors import RetryTimeoutError, SierraError, WrongVersionError
 from ._events import EPOCH, NewEvent
 from ._json import serialize
+from ._metadata import NO_METADATA, Metadata
 from ._protocol import EMPTY, EXEC, MULTI, Argument, Command, as_map, to_millis
 from ._reads import current_versions
 
@@ -36,13 +37,13 @@ class Write:
     has_callers_id: bool
 
     @classmethod
-    def append(cls, stream: str, event: NewEvent, default_metadata: bytes = b"") -> "Write":
-        command = (b"EAPPEND", stream, *_encode(event, default_metadata))
+    def append(cls, stream: str, event: NewEvent, metadata: Metadata = NO_METADATA) -> "Write":
+        command = (b"EAPPEND", stream, *_encode(event, metadata))
         return cls(stream, command, is_append=True, has_callers_id=event.id is not None)
 
     @classmethod
-    def deadline(cls, stream: str, after: timedelta | datetime, event: NewEvent, default_metadata: bytes) -> "Write":
-        command = (b"ELATER", _due_time(after), stream, *_encode(event, default_metadata))
+    def deadline(cls, stream: str, after: timedelta | datetime, event: NewEvent, metadata: Metadata) -> "Write":
+        command = (b"ELATER", _due_time(after), stream, *_encode(event, metadata))
         return cls(stream, command, is_append=False, has_callers_id=event.id is not None)
 
     @classmethod
@@ -63,10 +64,9 @@ def _due_time(after: timedelta | datetime) -> Argument:
     return to_millis(after - EPOCH)
 
 
-def _encode(event: NewEvent, default_metadata: bytes) -> Command:
-    metadata = default_metadata if event.metadata is None else serialize(event.metadata)
+def _encode(event: NewEvent, metadata: Metadata) -> Command:
     event_id = str(event.id) if event.id else _new_id()
-    return event.name, b"PAYLOAD", serialize(event.data), b"METADATA", metadata, b"EVENT_ID", event_id
+    return event.name, b"PAYLOAD", serialize(event.data), b"METADATA", metadata.of(event), b"EVENT_ID", event_id
 
 
 def _new_id() -> str:
@@ -131,7 +131,8 @@ async def try_append_many(
 
 
 async def append(call: Call, stream: str, events: Sequence[NewEvent], expected: int | None) -> int:
-    writes = [Write.append(stream, event) for event in events]
+    metadata = Metadata(trace=call.tracing.capture())
+    writes = [Write.append(stream, event, metadata) for event in events]
     if len(writes) == 1:
         (reply,) = await call.send([writes[0].expecting(expected)], is_write=True)
         return int(as_map(reply)[b"stream_version"])

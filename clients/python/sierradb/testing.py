@@ -57,10 +57,10 @@ class _AsyncMemoryPool(_MemoryPool, AsyncPool):
 
 
 class _InMemory(BaseStore):
-    def __init__(self, *, timeout: float = 30) -> None:
+    def __init__(self, *, timeout: float = 30, tracing: bool = False) -> None:
         """Creates an empty store. Its clock starts at the current time, and moves only in `advance`."""
         self._server = MemoryServer()
-        BaseStore.__init__(self, [], timeout)
+        BaseStore.__init__(self, [], timeout, tracing)
 
     @classmethod
     def connect(cls, *urls: object, **options: object) -> NoReturn:

@@ -1,0 +1,31 @@
+"""The tracing of a store, which imports OpenTelemetry only on request."""
+
+from contextlib import AbstractContextManager, nullcontext
+
+from ._events import Event
+
+_NO_SPAN = nullcontext()
+
+
+class Tracing:
+    """Traces nothing."""
+
+    def capture(self) -> dict[str, object]:
+        """Returns the metadata for the events of the current call."""
+        return {}
+
+    def handling(self, name: str, event: Event) -> AbstractContextManager[None]:
+        """Surrounds a handler of the read model or the group `name`."""
+        return _NO_SPAN
+
+
+def tracing_for(is_enabled: bool) -> Tracing:
+    if not isinstance(is_enabled, bool):
+        raise TypeError(f"tracing must be True or False, not {is_enabled!r}: the store uses the global tracer provider")
+    if not is_enabled:
+        return Tracing()
+    try:
+        from ._opentelemetry import OpenTelemetryTracing
+    except ImportError as error:
+        raise ImportError("tracing=True needs OpenTelemetry: pip install opentelemetry-api") from error
+    return OpenTelemetryTracing()
