@@ -190,7 +190,9 @@ func (f *fold[S]) resume(ctx context.Context, cache *snapshotCache[S], base *sna
 		case r.version != base.LastVersion || r.id != base.LastEventID:
 			return errStaleSnapshot
 		case r.name == erasedEventName:
-			cache.erase(ctx, base.version)
+			erasing, cancel := withSnapshotTimeout(ctx)
+			defer cancel()
+			cache.erase(erasing, base.version)
 			return errStaleSnapshot
 		case !f.replay.isComplete():
 			return errStaleSnapshot

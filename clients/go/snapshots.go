@@ -241,10 +241,8 @@ func (c *snapshotCache[S]) isHeadIntact(ctx context.Context) (bool, error) {
 
 // erase erases one snapshot, if the user may do so.
 func (c *snapshotCache[S]) erase(ctx context.Context, version int64) {
-	erasing, cancel := withSnapshotTimeout(ctx)
-	defer cancel()
 	words := command{"EERASE", c.stream, version, version, "PARTITION_KEY", c.key, "EVENT_ID", newUUID()}
-	if _, err := c.store.write(erasing, words); err != nil {
+	if _, err := c.store.write(ctx, words); err != nil {
 		const problem = "cannot erase a snapshot of erased events: erase the stream again"
 		warnOfSnapshots[S](context.WithoutCancel(ctx), c.store, c.head.stream, problem, err)
 	}
