@@ -66,12 +66,14 @@ func Execute[T any](
 	}
 	retries := contender{queues: store.cluster.turns}
 	defer retries.leave()
+	trace := store.captureTrace(ctx)
 	var previous map[selection]*history
 	for attempt := 0; ; attempt++ {
 		tx := &Tx{
 			ctx:       ctx,
 			store:     store,
 			metadata:  options.Metadata,
+			trace:     trace,
 			isRetry:   attempt > 0,
 			histories: map[selection]*history{},
 			previous:  previous,

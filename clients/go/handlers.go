@@ -42,6 +42,7 @@ type handlerPool struct {
 	working  context.Context // ends when the worker stops
 	handling context.Context // ends after the grace period
 	store    *Store
+	group    string
 	handler  func(context.Context, Event) error
 	timeout  time.Duration
 
@@ -51,12 +52,14 @@ type handlerPool struct {
 }
 
 func newHandlerPool(
-	working, handling context.Context, store *Store, options WorkOptions, handler func(context.Context, Event) error,
+	working, handling context.Context, store *Store, group string, options WorkOptions,
+	handler func(context.Context, Event) error,
 ) *handlerPool {
 	return &handlerPool{
 		working:  working,
 		handling: handling,
 		store:    store,
+		group:    group,
 		handler:  handler,
 		timeout:  options.Timeout,
 		finished: make(chan verdict, max(1, options.Concurrency)),
@@ -98,9 +101,10 @@ func (p *handlerPool) handle(event Event) {
 		p.finished <- v
 		return
 	}
+	ctx, endSpan := p.store.startHandler(p.handling, p.group, event)
 	fail := func(failure error, details ...any) {
 		attributes := append([]any{"stream", event.Stream, "version", event.Version, "error", failure}, details...)
-		slog.WarnContext(p.handling, "sierradb: rejecting an event", attributes...)
+		slog.WarnContext(ctx, "sierradb: rejecting an event", attributes...)
 		v.failure = failure
 	}
 	returned := false
@@ -110,9 +114,14 @@ func (p *handlerPool) handle(event Event) {
 		} else if !returned {
 			fail(errHandlerExited)
 		}
+		if isDelay(v.failure) {
+			endSpan(nil)
+		} else {
+			endSpan(v.failure)
+		}
 		p.finished <- v
 	}()
-	timedOut, err := p.call(event)
+	timedOut, err := p.call(ctx, event)
 	returned = true
 
 	_, chosen := errors.AsType[*redeliveryError](err)
@@ -134,12 +143,12 @@ func (p *handlerPool) isInterruption(err error) bool {
 	return p.handling.Err() != nil || p.store.isClosed() || errors.Is(err, p.working.Err())
 }
 
-func (p *handlerPool) call(event Event) (timedOut bool, err error) {
+func (p *handlerPool) call(ctx context.Context, event Event) (timedOut bool, err error) {
 	if p.timeout == 0 {
-		return false, p.handler(p.handling, event)
+		return false, p.handler(ctx, event)
 	}
 	deadline := time.Now().Add(p.timeout)
-	ctx, cancel := context.WithDeadline(p.handling, deadline)
+	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	err = p.handler(ctx, event)
 	return !time.Now().Before(deadline), err

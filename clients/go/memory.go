@@ -8,11 +8,11 @@ import (
 )
 
 func init() {
-	bridge.NewStore = func(transport bridge.Transport) any {
+	bridge.NewStore = func(transport bridge.Transport, options any) any {
 		open := func(time.Duration) connection { return memoryConnection{transport} }
 		store := newStore(newCluster(0, &node{open: open}))
 		store.isInMemory = true
-		return store
+		return options.(Options).applyTo(store)
 	}
 }
 

@@ -361,11 +361,13 @@ func (p *projection) handlerOf(event Event) ProjectHandler {
 
 // call fails after a stop, so that the page is rolled back.
 func (p *projection) call(handler ProjectHandler, tx *sql.Tx, event Event) (err error) {
-	defer recoverInto(&err)
 	if err := cmp.Or(p.handling.Err(), p.feed.store.lifetime.Err()); err != nil {
 		return err
 	}
-	return handler(p.handling, tx, event)
+	ctx, endSpan := p.feed.store.startHandler(p.handling, p.checkpoint.name, event)
+	defer func() { endSpan(err) }()
+	defer recoverInto(&err)
+	return handler(ctx, tx, event)
 }
 
 // recoverInto turns a panic into an error. It must be deferred.

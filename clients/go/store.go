@@ -21,6 +21,7 @@ type Store struct {
 	end      context.CancelFunc
 	workers  *workerRegistry
 
+	tracer     Tracer // or nil
 	isInMemory bool
 }
 
@@ -93,10 +94,11 @@ func (s *Store) Append(ctx context.Context, stream string, expected int64, event
 	if len(events) == 0 {
 		return 0, invalidArgument("Append needs at least one event")
 	}
+	trace := s.captureTrace(ctx)
 	writes := make([]write, len(events))
 	for i, event := range events {
 		var err error
-		if writes[i], err = newWrite(stream, event); err != nil {
+		if writes[i], err = trace.newWrite(stream, event); err != nil {
 			return 0, err
 		}
 	}

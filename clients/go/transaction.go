@@ -17,6 +17,7 @@ type Tx struct {
 	ctx      context.Context
 	store    *Store
 	metadata any // the default of each event
+	trace    traceMetadata
 	done     atomic.Bool
 	reading  atomic.Int32 // the number of running reads
 	isRetry  bool
@@ -179,7 +180,7 @@ func (tx *Tx) add(stream string, event NewEvent, due string) {
 	if event.Metadata == nil {
 		event.Metadata = tx.metadata
 	}
-	w, err := newWrite(stream, event)
+	w, err := tx.trace.newWrite(stream, event)
 	if err != nil {
 		tx.fail(err)
 		return

@@ -3,6 +3,7 @@ package sierradb
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -124,7 +125,7 @@ func (s *Store) runWorker(
 
 	m := newMember(s, group, options)
 	defer m.close()
-	w := newWorker(m, newHandlerPool(working, handling, s, options, handler))
+	w := newWorker(m, newHandlerPool(working, handling, s, group, options, handler))
 	err := w.run(working)
 	stop()
 	w.finish(s.workers.stopping)
@@ -148,6 +149,11 @@ type redeliveryError struct {
 func (e *redeliveryError) Error() string { return fmt.Sprint(e.reason) }
 
 func (e *redeliveryError) Unwrap() error { return e.reason }
+
+func isDelay(err error) bool {
+	chosen, ok := errors.AsType[*redeliveryError](err)
+	return ok && chosen.option[0] == "DELAY"
+}
 
 // Delay returns the error with which a handler receives its event again after a time, at most a day. For a bare
 // number, such as 30 instead of 30*time.Second, Delay returns an [Error], which rejects the event like any other error.

@@ -72,7 +72,7 @@ func TestSlowHandlerHoldsOnlyItsStream(t *testing.T) {
 
 func TestRedeliveredRunningEventIsNotBegunAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		pool := newHandlerPool(t.Context(), t.Context(), scriptedStore(), WorkOptions{Concurrency: 3}, taking(time.Second))
+		pool := newHandlerPool(t.Context(), t.Context(), scriptedStore(), "g", WorkOptions{Concurrency: 3}, taking(time.Second))
 		for range 2 {
 			b := newBatch(pool, &Page{Events: []Event{{ID: "1", Stream: "a"}, {ID: "2", Stream: "a", Sequence: 1}}})
 			b.run(true, nil)

@@ -13,9 +13,12 @@ import (
 // the default settings, and needs no Close.
 //
 // Project, Work, Follow, WaitFor and Reset return an error. To test a handler, call it with the events of Read.
-func NewStore() (*sierradb.Store, *Clock) {
+func NewStore() (*sierradb.Store, *Clock) { return NewStoreWith(sierradb.Options{}) }
+
+// NewStoreWith is like [NewStore], with options.
+func NewStoreWith(options sierradb.Options) (*sierradb.Store, *Clock) {
 	s := &server{now: time.Now().Truncate(time.Millisecond)}
-	return bridge.NewStore(s.execute).(*sierradb.Store), &Clock{server: s}
+	return bridge.NewStore(s.execute, options).(*sierradb.Store), &Clock{server: s}
 }
 
 // Clock is the time of an in-memory store. It starts at the real time, and only Advance moves it. It is safe for
