@@ -1,12 +1,14 @@
-// An account service over HTTP, with request keys, ETags, a read model and a concurrent worker.
+// An account service over HTTP, with snapshots, request keys, ETags, a read model, a concurrent worker and tracing.
 //
 // STORE_URL lists the nodes, separated by commas, and PORT is the port to listen on. DATABASE_URL is a
-// postgres:// URL or the path of a SQLite file. The default is a temporary file.
+// postgres:// URL or the path of a SQLite file. The default is a temporary file. If OTEL_EXPORTER_OTLP_ENDPOINT
+// is set, the service exports its traces there.
 //
 // With the argument reset, the program empties the read model, which the running instances then rebuild.
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"database/sql"
@@ -27,18 +29,28 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/stdlib"
 	_ "github.com/mattn/go-sqlite3"
+	"go.opentelemetry.io/otel"
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace"
+	"go.opentelemetry.io/otel/propagation"
+	sdktrace "go.opentelemetry.io/otel/sdk/trace"
+	"go.opentelemetry.io/otel/trace"
+	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 	"golang.org/x/sync/errgroup"
+	"google.golang.org/protobuf/proto"
 
 	sierradb "example.invalid/owner/sierradb.git/clients/go"
+	"example.invalid/owner/sierradb.git/clients/go/sierraotel"
 )
 
 const (
 	requestTimeout      = 30 * time.Second
 	startTimeout        = time.Minute
 	databaseTimeout     = 5 * time.Second
+	exportTimeout       = 5 * time.Second
 	databaseConnections = 10
 
-	// Raise the version with each change of the read model's handler, so that older instances stop applying events.
+	// Raise the version with each change of how events count. Older instances then stop applying events to the read
+	// model, and older snapshots are ignored.
 	balancesVersion = 1
 )
 
@@ -48,7 +60,8 @@ var (
 	errDatabase          = errors.New("the database is unavailable")
 	errNotShown          = errors.New("the movement is stored, but the balances do not show it yet: repeat the request")
 
-	accounts = sierradb.Filter{Prefixes: []string{"account:"}}
+	accounts  = sierradb.Filter{Prefixes: []string{"account:"}}
+	snapshots = sierradb.Snapshots{Every: 1000, Version: balancesVersion}
 )
 
 type movement struct {
@@ -65,19 +78,26 @@ func idOf(stream string) string {
 	return strings.TrimSuffix(strings.TrimPrefix(stream, "account:{"), "}")
 }
 
-// balanceOf sums the deposits and withdrawals.
-func balanceOf(events ...sierradb.Event) (int64, error) {
-	var balance int64
-	for _, event := range events {
-		if sign := signOf(event.Name); sign != 0 {
-			var m movement
-			if err := event.Decode(&m); err != nil {
-				return 0, err
-			}
-			balance += sign * m.Amount
-		}
+// A ledger is the state of an account.
+type ledger struct {
+	Balance int64
+	Version int64 // of the last event
+}
+
+func evolve(state ledger, event sierradb.Event) (ledger, error) {
+	change, err := changeOf(event)
+	return ledger{Balance: state.Balance + change, Version: event.Version}, err
+}
+
+// changeOf returns the amount that an event adds to the balance.
+func changeOf(event sierradb.Event) (int64, error) {
+	sign := signOf(event.Name)
+	if sign == 0 {
+		return 0, nil
 	}
-	return balance, nil
+	var m movement
+	err := event.Decode(&m)
+	return sign * m.Amount, err
 }
 
 func signOf(eventName string) int64 {
@@ -91,29 +111,18 @@ func signOf(eventName string) int64 {
 	}
 }
 
-func versionOf(events []sierradb.Event) int64 {
-	if len(events) == 0 {
-		return sierradb.Empty
-	}
-	return events[len(events)-1].Version
-}
-
 func etag(version int64) string { return fmt.Sprintf(`"%d"`, version) }
 
 // move decides on a deposit or a withdrawal.
 func move(tx *sierradb.Tx, stream, eventName string, m movement, ifMatch string) (account, error) {
-	events, err := tx.Read(stream)
+	state, err := sierradb.Fold(tx, stream, ledger{Version: sierradb.Empty}, evolve, snapshots)
 	if err != nil {
 		return account{}, err
 	}
-	if ifMatch != "" && ifMatch != etag(versionOf(events)) {
+	if ifMatch != "" && ifMatch != etag(state.Version) {
 		return account{}, errAccountChanged
 	}
-	balance, err := balanceOf(events...)
-	if err != nil {
-		return account{}, err
-	}
-	balance += signOf(eventName) * m.Amount
+	balance := state.Balance + signOf(eventName)*m.Amount
 	if balance < 0 {
 		return account{}, errInsufficientFunds
 	}
@@ -163,18 +172,14 @@ func (s *service) awaitBalances(ctx context.Context, outcome sierradb.Outcome[ac
 }
 
 func (s *service) getAccount(w http.ResponseWriter, r *http.Request) {
-	events, err := s.store.Read(r.Context(), streamOf(r.PathValue("id")))
+	stream := streamOf(r.PathValue("id"))
+	state, err := sierradb.FoldStore(r.Context(), s.store, stream, ledger{Version: sierradb.Empty}, evolve, snapshots)
 	if err != nil {
 		fail(w, err)
 		return
 	}
-	balance, err := balanceOf(events...)
-	if err != nil {
-		fail(w, err)
-		return
-	}
-	w.Header().Set("ETag", etag(versionOf(events)))
-	respond(w, account{Balance: balance})
+	w.Header().Set("ETag", etag(state.Version))
+	respond(w, account{Balance: state.Balance})
 }
 
 func (s *service) getBalances(w http.ResponseWriter, r *http.Request) {
@@ -259,7 +264,7 @@ func (s *service) project(ctx context.Context) error {
 }
 
 func addMovement(ctx context.Context, tx *sql.Tx, event sierradb.Event) error {
-	change, err := balanceOf(event)
+	change, err := changeOf(event)
 	if err != nil {
 		return err
 	}
@@ -283,15 +288,19 @@ func (s *service) notify(ctx context.Context) error {
 	})
 }
 
-func (s *service) serve(ctx context.Context) error {
+func (s *service) routes() *http.ServeMux {
 	routes := http.NewServeMux()
 	routes.HandleFunc("POST /accounts/{id}/deposits", s.postMovement("Deposited"))
 	routes.HandleFunc("POST /accounts/{id}/withdrawals", s.postMovement("Withdrawn"))
 	routes.HandleFunc("GET /accounts/{id}", s.getAccount)
 	routes.HandleFunc("GET /balances", s.getBalances)
+	return routes
+}
+
+func (s *service) serve(ctx context.Context) error {
 	server := &http.Server{
 		Addr:        "127.0.0.1:" + cmp.Or(os.Getenv("PORT"), "8000"),
-		Handler:     http.TimeoutHandler(routes, requestTimeout, "the store is unavailable"),
+		Handler:     http.TimeoutHandler(traced(s.routes()), requestTimeout, "the store is unavailable"),
 		ReadTimeout: requestTimeout,
 	}
 	failed := make(chan error, 1)
@@ -315,6 +324,56 @@ func (s *service) run(ctx context.Context) error {
 	tasks.Go(func() error { return s.project(projecting) })
 	tasks.Go(func() error { return s.notify(ctx) })
 	return tasks.Wait()
+}
+
+// traced runs each request in a span, which continues the caller's trace.
+func traced(routes *http.ServeMux) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		_, pattern := routes.Handler(r)
+		ctx := propagation.TraceContext{}.Extract(r.Context(), propagation.HeaderCarrier(r.Header))
+		ctx, span := otel.Tracer("accounts").Start(ctx, cmp.Or(pattern, "HTTP"), trace.WithSpanKind(trace.SpanKindServer))
+		defer span.End()
+		routes.ServeHTTP(w, r.WithContext(ctx))
+	}
+}
+
+// exportTraces installs the global tracer provider, and returns a function that exports the remaining spans.
+func exportTraces(endpoint string) (flush func()) {
+	exporter := otlptrace.NewUnstarted(collector{url: strings.TrimSuffix(endpoint, "/") + "/v1/traces"})
+	provider := sdktrace.NewTracerProvider(sdktrace.WithBatcher(exporter))
+	otel.SetTracerProvider(provider)
+	return func() {
+		ctx, cancel := context.WithTimeout(context.Background(), exportTimeout)
+		defer cancel()
+		if err := provider.Shutdown(ctx); err != nil {
+			log.Print(err)
+		}
+	}
+}
+
+// A collector receives OTLP over HTTP. For retries and authentication, use the package otlptracehttp, which also
+// compiles gRPC.
+type collector struct{ url string }
+
+func (collector) Start(context.Context) error { return nil }
+
+func (collector) Stop(context.Context) error { return nil }
+
+func (c collector) UploadTraces(_ context.Context, spans []*tracepb.ResourceSpans) error {
+	body, err := proto.Marshal(&tracepb.TracesData{ResourceSpans: spans})
+	if err != nil {
+		return err
+	}
+	client := http.Client{Timeout: exportTimeout}
+	response, err := client.Post(c.url, "application/x-protobuf", bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode >= http.StatusMultipleChoices {
+		return fmt.Errorf("exporting traces: %s", response.Status)
+	}
+	return nil
 }
 
 func openDatabase(url string) (*sql.DB, error) {
@@ -366,8 +425,11 @@ func start() error {
 	if len(os.Args) > 1 && !isReset {
 		return fmt.Errorf("expected no argument or reset, got %q", os.Args[1:])
 	}
+	if endpoint := os.Getenv("OTEL_EXPORTER_OTLP_ENDPOINT"); endpoint != "" {
+		defer exportTraces(endpoint)()
+	}
 	urls := strings.Split(cmp.Or(os.Getenv("STORE_URL"), "redis://127.0.0.1:9090"), ",")
-	store, err := sierradb.Connect(urls...)
+	store, err := sierradb.Options{Tracer: sierraotel.Tracer{}}.Connect(urls...)
 	if err != nil {
 		return err
 	}
