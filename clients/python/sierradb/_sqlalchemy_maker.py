@@ -1,6 +1,7 @@
 """Checks the application's sessionmaker, and opens its sessions."""
 
 import importlib
+import re
 from typing import Any
 
 from ._session import Db, is_instance
@@ -8,6 +9,7 @@ from ._session import Db, is_instance
 sqlalchemy = importlib.import_module("sqlalchemy")
 orm = importlib.import_module("sqlalchemy.orm")
 
+_MIN_VERSION = (2, 0, 38)  # older versions accept no listener on a connection of `Engine.execution_options`
 _ASYNCIO = "sqlalchemy.ext.asyncio"  # needs greenlet, which a blocking application may lack
 _BLOCKING_DRIVERS = ("postgresql+psycopg", "sqlite+pysqlite")
 _ASYNC_DRIVERS = ("postgresql+psycopg", "postgresql+asyncpg", "sqlite+aiosqlite")
@@ -20,8 +22,8 @@ class Maker:
     """
 
     def __init__(self, sessionmaker: Db, *, is_async: bool) -> None:
-        if sqlalchemy.__version__.startswith("1."):
-            raise TypeError(f"a sessionmaker as db needs SQLAlchemy 2.0 or later, not {sqlalchemy.__version__}")
+        if tuple(map(int, re.findall(r"\d+", sqlalchemy.__version__))) < _MIN_VERSION:
+            raise TypeError(f"a sessionmaker as db needs SQLAlchemy 2.0.38 or later, not {sqlalchemy.__version__}")
         sample = sessionmaker()
         if is_async and not is_instance(sample, _ASYNCIO, "AsyncSession"):
             raise TypeError("AsyncStore cannot use a blocking sessionmaker as db: pass an async_sessionmaker")

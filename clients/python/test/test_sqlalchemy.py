@@ -655,6 +655,12 @@ def test_alembic_keeps_the_checkpoint_table(app, open_db, creator):
         assert [change[0] for change in compare_metadata(context, MetaData())] == ["remove_table"]
 
 
+def test_old_sqlalchemy_is_rejected(server, monkeypatch):
+    monkeypatch.setattr(sqlalchemy, "__version__", "2.0.9")
+    with Store.connect(server.url) as store, pytest.raises(TypeError, match="2.0.38 or later, not 2.0.9"):
+        store.reset("bookings", sessionmaker(), clear)
+
+
 def test_checkpoint_table_has_a_schema():
     metadata = MetaData(schema="größe")
     assert checkpoint_table(metadata) is checkpoint_table(metadata, schema="größe")
