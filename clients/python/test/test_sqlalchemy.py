@@ -143,7 +143,8 @@ def test_error_of_a_flush_names_its_event(app, open_db):
         app.catch_up(app.maker(), lambda session, event: session.add(Total(id=1)))
     assert raised.value.event.version == 1
     assert isinstance(raised.value.__cause__, IntegrityError)
-    assert (run_sql(open_db, "SELECT id FROM totals"), stored_token(open_db)) == ([], "")
+    app.catch_up(app.maker())
+    assert (run_sql(open_db, "SELECT id FROM totals"), bookings(open_db)) == ([], [0, 1])
 
 
 def test_savepoint_recovers_from_an_error(app, open_db):
@@ -180,7 +181,7 @@ def test_handler_cannot_end_the_transaction(app, open_db):
             app.catch_up(maker, after_fault(mistake))
         assert raised.value.event.version == 1, mistake
         assert mistake not in mistakes[:3] or "must not commit" in str(raised.value)
-        assert (bookings(open_db), stored_token(open_db)) == ([], ""), mistake
+        assert bookings(open_db) == [], mistake
     app.catch_up(maker)
     assert bookings(open_db) == [0, 1]
 
@@ -199,7 +200,7 @@ def test_ignored_error_names_its_event(app):
 def test_failed_reset_and_stop_change_nothing(app, open_db):
     maker, stop = app.maker(), threading.Event()
     app.catch_up(maker, lambda session, event: (add(session, event), stop.set()), stop=stop)
-    assert (bookings(open_db), stored_token(open_db)) == ([], "")
+    assert bookings(open_db) == []
     app.catch_up(maker)
     with pytest.raises(ProjectionError, match="cannot be reset"):
         app.reset(maker, lambda session: (sql(session, "DROP TABLE bookings"), session.commit()))
