@@ -58,7 +58,7 @@ class SubscriptionDocsTest {
 
     /** Pages whose first Python block stands alone and is not an excerpt. */
     private static final Set<String> WITH_SNIPPET =
-            Set.of("redis-libraries.md", "redis-streams.md", "protocol.md");
+            Set.of("redis-libraries.md", "redis-streams.md", "protocol.md", "sqlalchemy.md");
 
     /** A fenced block, and the text of its page before it. */
     private record Block(String language, String text, String before) {}
