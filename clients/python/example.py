@@ -1,13 +1,15 @@
-"""An account service with idempotent requests, ETags, a read model and a worker.
+"""An account service with idempotent requests, ETags, snapshots, tracing, a read model and a worker.
 
-    pip install fastapi uvicorn
+    pip install 'fastapi>=0.170' uvicorn opentelemetry-sdk opentelemetry-exporter-otlp-proto-http
     STORE_URL=redis://127.0.0.1:9090 PORT=8000 python example.py
     curl -i 127.0.0.1:8000/accounts/ada/deposits -H 'Idempotency-Key: 1' --json '{"amount": 100}'
 
 For a cluster, separate the URLs of the nodes with commas. DATABASE_URL selects the database of the read model: the path
 of a SQLite file, or postgres://... after `pip install 'psycopg[binary,pool]'`. The default is a temporary file.
+If OTEL_EXPORTER_OTLP_ENDPOINT is set, the service exports its traces to that address.
 
 `python example.py reset` empties the read model, which the running instances then rebuild.
+`pytest test_example.py` runs the unit tests, which need no server.
 """
 
 import asyncio
@@ -18,6 +20,7 @@ import sqlite3
 import sys
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, closing
+from dataclasses import dataclass
 from tempfile import TemporaryDirectory
 from typing import Annotated, Any, Literal
 
@@ -36,10 +39,14 @@ from sierradb import (
     NewEvent,
     ReadModelTimeoutError,
     RetryTimeoutError,
+    Snapshots,
 )
 
 # Raise this version whenever the handler or the filter of the read model changes, also for a rollback.
 BALANCES_VERSION = 1
+
+# Raise this version whenever `evolve` changes.
+SNAPSHOTS = Snapshots(every=1000, version=1)
 
 BALANCE_EVENTS = Filter(prefixes=["account:"], version=BALANCES_VERSION)
 ACCOUNTS = Filter(prefixes=["account:"])
@@ -62,31 +69,37 @@ ADD_TO_BALANCE = """
 AccountId = Annotated[str, Path(pattern=r"^[^{}\x00]+$", max_length=24)]
 RequestKey = Annotated[str, Header(pattern="^[^{}]+$", max_length=64)]
 
-store = AsyncStore.connect(*os.environ.get("STORE_URL", "redis://127.0.0.1:9090").split(","))
-app = FastAPI()
+store = AsyncStore.connect(*os.environ.get("STORE_URL", "redis://127.0.0.1:9090").split(","), tracing=True)
+app = FastAPI()  # runs each request in a span
 
 
 class Transfer(BaseModel):
     amount: int = Field(gt=0, le=10**12, strict=True)  # the balance must fit into a BIGINT
 
 
+@dataclass(frozen=True)
+class Account:
+    balance: int = 0
+    etag: str = '"-1"'
+
+
 def stream_of(account: str) -> str:
     return f"account:{{{account}}}"
 
 
-def balance_of(events: list[Event]) -> int:
-    return sum(SIGNS[event.name] * event.data["amount"] for event in events if event.name in SIGNS)
+def amount_of(event: Event) -> int:
+    return SIGNS[event.name] * int(event.data["amount"]) if event.name in SIGNS else 0
 
 
-def etag_of(events: list[Event]) -> str:
-    return f'"{events[-1].version if events else -1}"'
+def evolve(account: Account, event: Event) -> Account:
+    return Account(account.balance + amount_of(event), etag=f'"{event.version}"')
 
 
 async def book(tx: AsyncTransaction, stream: str, name: str, transfer: Transfer, if_match: str | None) -> int:
-    events = await tx.read(stream)
-    if if_match not in (None, etag_of(events)):
+    account = await tx.fold(stream, Account(), evolve, snapshots=SNAPSHOTS)
+    if if_match not in (None, account.etag):
         raise HTTPException(412, "the account has changed")
-    balance = balance_of(events) + SIGNS[name] * transfer.amount
+    balance = account.balance + SIGNS[name] * transfer.amount
     if balance < 0:
         raise HTTPException(409, "insufficient funds")
     tx.append(stream, NewEvent(name, transfer))
@@ -114,8 +127,8 @@ async def post_transfer(
 
 @app.get("/accounts/{account}")
 async def get_account(account: AccountId) -> JSONResponse:
-    events = await store.read(stream_of(account))
-    return JSONResponse({"balance": balance_of(events)}, headers={"ETag": etag_of(events)})
+    state = await store.fold(stream_of(account), Account(), evolve, snapshots=SNAPSHOTS)
+    return JSONResponse({"balance": state.balance}, headers={"ETag": state.etag})
 
 
 @app.get("/balances")
@@ -141,7 +154,7 @@ async def report_outage(request: Request, error: Exception) -> JSONResponse:
 
 
 async def add_to_balance(db: Any, event: Event) -> None:
-    row = (event.stream.removeprefix("account:").strip("{}"), balance_of([event]))
+    row = (event.stream.removeprefix("account:").strip("{}"), amount_of(event))
     if isinstance(db, sqlite3.Connection):
         db.execute(ADD_TO_BALANCE.replace("%s", "?"), row)
     else:
@@ -186,6 +199,17 @@ async def open_postgres() -> AsyncIterator[object]:
         yield pool
 
 
+def export_traces() -> None:
+    from opentelemetry.exporter.otlp.proto.http.trace_exporter import OTLPSpanExporter
+    from opentelemetry.sdk.trace import TracerProvider
+    from opentelemetry.sdk.trace.export import BatchSpanProcessor
+    from opentelemetry.trace import set_tracer_provider
+
+    provider = TracerProvider()  # flushes its spans when the process exits
+    provider.add_span_processor(BatchSpanProcessor(OTLPSpanExporter()))
+    set_tracer_provider(provider)
+
+
 async def serve() -> None:
     server = uvicorn.Server(uvicorn.Config(app, port=int(os.environ.get("PORT", "8000")), access_log=False))
     for number in (signal.SIGINT, signal.SIGTERM):
@@ -210,4 +234,6 @@ async def main() -> None:
 if __name__ == "__main__":
     logging.basicConfig()
     logging.getLogger("sierradb").setLevel(logging.INFO)  # reports when a new version is stored
+    if os.environ.get("OTEL_EXPORTER_OTLP_ENDPOINT"):
+        export_traces()
     asyncio.run(main())

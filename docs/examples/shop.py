@@ -9,6 +9,7 @@ from datetime import timedelta
 from pathlib import Path
 
 from sierradb import Event, Filter, NewEvent, Park, Store, Transaction
+from sierradb.testing import MemoryStore
 
 store = Store.connect(os.environ.get("STORE_URL", "redis://127.0.0.1:9090"))
 
@@ -79,3 +80,15 @@ if __name__ == "__main__":
             run_worker()
         case _:
             sys.exit("usage: place NUMBER SECONDS | pay NUMBER REQUEST_ID | list | work")
+
+
+def test_order_is_either_paid_or_expired() -> None:
+    store = MemoryStore()
+    store.decide(place, "order-{1}", timedelta(hours=1))
+    store.decide(place, "order-{2}", timedelta(hours=1))
+    assert store.decide(pay, "order-{1}") == "paid"
+
+    store.advance(timedelta(hours=1))
+    assert store.decide(pay, "order-{2}") == "the order is not open"
+    assert [event.name for event in store.read("order-{1}")] == ["OrderPlaced", "OrderPaid"]
+    assert [event.name for event in store.read("order-{2}")] == ["OrderPlaced", "OrderExpired"]

@@ -3,9 +3,14 @@
 import os
 import sqlite3
 import threading
+from dataclasses import dataclass
+from decimal import Decimal
 from urllib.request import urlopen
 
-from sierradb import AsyncStore, AsyncTransaction, Event, Filter, NewEvent, Store, Transaction, time_left
+from opentelemetry import trace
+from pydantic import AliasChoices, BaseModel, Field
+from sierradb import AsyncStore, AsyncTransaction, Event, Filter, NewEvent, Snapshots, Store, Transaction, time_left
+from sierradb.testing import MemoryStore
 
 store = Store.connect("redis://127.0.0.1:9090")
 
@@ -32,6 +37,38 @@ outcome = store.execute(
 assert (outcome.result, outcome.versions[account], outcome.repeated) == (50, 2, False)
 
 
+@dataclass
+class Wallet:
+    balance: Decimal = Decimal(0)
+
+
+def evolve(wallet: Wallet, event: Event) -> Wallet:
+    if event.name == "Deposited":
+        wallet.balance += Decimal(event.data["amount"])
+    return wallet
+
+
+def deposit(tx: Transaction, stream: str, amount: Decimal) -> Decimal:
+    wallet = tx.fold(stream, Wallet(), evolve, snapshots=Snapshots(every=1000, version=1))
+    tx.append(stream, NewEvent("Deposited", {"amount": amount}))
+    return wallet.balance + amount
+
+
+class Deposited(BaseModel):
+    amount: Decimal = Field(validation_alias=AliasChoices("amount", "sum"))  # older events have "sum"
+    currency: str = "EUR"  # older events have no currency
+
+
+def add_deposit(totals: dict[str, Decimal], event: Event) -> dict[str, Decimal]:
+    if event.name == "Deposited":
+        data = Deposited.model_validate(event.data)
+        totals[data.currency] = totals.get(data.currency, Decimal(0)) + data.amount
+    return totals
+
+
+store.append("wallet:{ada}", NewEvent("Deposited", Deposited(amount=Decimal(5), currency="CHF")))
+
+
 def add_booking(db: sqlite3.Connection, event: "Event") -> None:
     db.execute("INSERT INTO bookings VALUES (?, ?)", (event.stream, event.data))
 
@@ -51,6 +88,19 @@ def notify(event: Event) -> None:
 
 def run_worker(stop: threading.Event) -> None:
     store.work("webhooks", handler=notify, start="latest", max_deliveries=5, concurrency=16, timeout=60, stop=stop)
+
+
+def test_deposits_add_up() -> None:
+    store = MemoryStore()
+    store.decide(deposit, "wallet:{ada}", Decimal("1.50"))
+    assert store.decide(deposit, "wallet:{ada}", Decimal(2)) == Decimal("3.50")
+    assert store.fold("wallet:{ada}", Wallet(), evolve) == Wallet(Decimal("3.50"))
+
+
+def deposit_in_a_trace() -> None:
+    with Store.connect("redis://127.0.0.1:9090", tracing=True) as store:
+        with trace.get_tracer("wallet").start_as_current_span("deposit"):
+            store.decide(deposit, "wallet:{bob}", Decimal(5))
 
 
 async def open_account(tx: AsyncTransaction, account: str) -> None:
