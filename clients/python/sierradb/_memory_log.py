@@ -1,7 +1,7 @@
 """The events, deadlines and clock of an in-memory store."""
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta, timezone
 from typing import NamedTuple
@@ -98,8 +98,7 @@ class MemoryLog:
         for write in writes:  # a deadline survives the appends of its own transaction
             if isinstance(write, Later):
                 self._schedule(write)
-        if any(isinstance(write, Later) for write in writes):
-            self.advance(timedelta(0))
+        self._fire(dict.fromkeys(write.stream for write in writes), self.now)
         return records
 
     def erase(self, stream: Stream) -> int:
@@ -111,16 +110,21 @@ class MemoryLog:
 
     def advance(self, duration: timedelta) -> None:
         end = self._clock + duration
-        due = [deadline for deadline in self._deadlines.values() if deadline[0] <= end // _MILLISECOND]
-        for due_time, later in sorted(due, key=lambda deadline: deadline[0]):
+        self._fire(self._deadlines, end // _MILLISECOND)
+        self._clock = end
+
+    def _fire(self, streams: Iterable[Stream], until: int) -> None:
+        pending = [self._deadlines[stream] for stream in streams if stream in self._deadlines]
+        for due_time, later in sorted(pending, key=lambda deadline: deadline[0]):
+            if due_time > until:
+                return
             self._clock = max(self._clock, due_time * _MILLISECOND)
-            event = Append(later.stream, "any", later.id, later.name, later.payload, later.metadata)
             del self._deadlines[later.stream]
+            event = Append(later.stream, "any", later.id, later.name, later.payload, later.metadata)
             try:
                 self.commit([event])
             except ResponseError:  # another event has taken the id
                 self.commit([replace(event, id=uuid4())])
-        self._clock = end
 
     def _original_records(self, writes: Sequence[Append]) -> list[Record]:
         """Returns the records of the transaction that the writes repeat, if any."""

@@ -21,6 +21,10 @@ _LOOKUP_PAGES = (1, 3, 12)  # the newest snapshot usually fits
 _MAX_BYTES = 32 * 2**20  # by default, the server closes the connection after a larger payload
 _MAX_WARNINGS = 100
 
+_CANNOT_USE = "cannot use the snapshots in %r, so fold replays the events: %s"
+_CANNOT_STORE = "cannot store a snapshot in %r, so fold replays the events: %s"
+_CANNOT_ERASE = "a snapshot in %r may hold erased data, so if you have erased the folded stream, erase it again: %s"
+
 
 @dataclass(frozen=True, kw_only=True)
 class Snapshots:
@@ -73,7 +77,7 @@ class SnapshotCache:
     async def find(self, initial: object, evolve: Callable[..., object]) -> Snapshot | None:
         """Returns the newest readable snapshot of this fold. The caller must check the snapshot's last event."""
         snapshot = None
-        with self._attempting("use") as call:
+        with self._attempting(_CANNOT_USE) as call:
             if not self._head.partition_key:
                 raise SierraError("UNSUPPORTED the node needs SierraDB 0.9.0 or later")
             state_format = StateFormat(initial, evolve)
@@ -87,7 +91,7 @@ class SnapshotCache:
         if self._format is None or last.name == ERASED:
             return
         may_be_stored = False
-        with self._attempting("store") as call:
+        with self._attempting(_CANNOT_STORE) as call:
             metadata = {**self._label, "last_version": last.version, "last_event_id": str(last.id)}
             payload = self._format.dump(state)
             if len(payload) > _MAX_BYTES:
@@ -104,12 +108,12 @@ class SnapshotCache:
                 raise
             may_be_stored = True
         if may_be_stored:
-            with self._attempting("check") as call:
+            with self._attempting(_CANNOT_ERASE) as call:
                 if not await self._is_intact(call, last):
                     await self._erase(call, self._last_version + 1)
 
     async def erase(self, version: int) -> None:
-        with self._attempting("erase") as call:
+        with self._attempting(_CANNOT_ERASE) as call:
             await self._erase(call, version)
 
     async def _erase(self, call: Call, version: int) -> None:
@@ -149,16 +153,18 @@ class SnapshotCache:
         return current.events == [event]
 
     @contextmanager
-    def _attempting(self, action: str) -> Iterator[Call]:
+    def _attempting(self, warning: str) -> Iterator[Call]:
         with self._call.aside(_REQUEST_SECONDS) as call:
             try:
                 yield call
             except SierraError as error:
-                self._warn_once(f"{action} {error.code}", action, error)
+                self._warn_once(warning, error.code, error)
             except UnsupportedState as error:
-                self._warn_once(str(error), action, error)
+                self._warn_once(warning, str(error), error)
+            except Exception as error:  # from an object of the application, so the message may quote its data
+                self._warn_once(warning, type(error).__name__, type(error).__name__)
 
-    def _warn_once(self, cause: str, action: str, error: Exception) -> None:
+    def _warn_once(self, warning: str, cause: str, detail: object) -> None:
         warned = self._call.snapshot_warnings
-        if len(warned) < _MAX_WARNINGS and warned.setdefault(cause, marker := object()) is marker:
-            log.warning("cannot %s a snapshot in %r, so fold replays the events: %s", action, self._stream, error)
+        if len(warned) < _MAX_WARNINGS and warned.setdefault(warning + cause, marker := object()) is marker:
+            log.warning(warning, self._stream, detail)

@@ -3,6 +3,7 @@
 import asyncio
 import random
 import threading
+import weakref
 from dataclasses import dataclass, field
 from functools import partial
 from uuid import uuid4
@@ -293,6 +294,40 @@ def test_missing_permission_fails_no_decision(restricted, stream, stored, caplog
     (warning,) = caplog.messages
     assert "NOPERM" in warning
     assert stored() == []
+
+
+def test_user_who_cannot_erase_a_surviving_snapshot_is_warned(store, restricted, command, stream, stored, caplog):
+    store.append(stream, *[EVENT] * 3)
+    applied(store, stream)
+    command("EERASE", stream, 0, 2)
+    with restricted("+@read", "+@write", "+@connection", f"~{stream}*") as user:
+        assert applied(user, stream) == [0, 1, 2]
+    assert "may hold erased data" in caplog.text
+    store.erase(stream)
+    assert stored() == [None]
+
+
+def test_evolve_that_cannot_be_identified_still_folds(store, stream, stored, caplog):
+    class Opaque(str):
+        def __repr__(self):
+            raise RuntimeError("ada")
+
+    store.append(stream, *[EVENT] * 3)
+    assert store.fold(stream, 0, partial(lambda _, total, event: total + 1, Opaque()), snapshots=EVERY_3) == 3
+    assert caplog.messages[0].endswith(": RuntimeError")
+    assert stored() == []
+
+
+def test_memory_does_not_grow_with_the_stream(store, stream, small_pages):
+    alive = []
+
+    def evolve(most, event):
+        event.__dict__["marker"] = marker = Recorder()
+        alive.append(weakref.ref(marker))
+        return max(most, sum(reference() is not None for reference in alive))
+
+    store.append(stream, *[EVENT] * 20)
+    assert store.decide(lambda tx: tx.fold(stream, 0, evolve)) <= 4
 
 
 def test_stream_id_without_space_for_the_suffix(store, caplog):
