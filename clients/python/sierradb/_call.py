@@ -2,7 +2,7 @@
 
 import logging
 import random
-from collections.abc import Iterator, Sequence
+from collections.abc import Coroutine, Iterator, Sequence
 from contextlib import contextmanager
 from time import monotonic
 
@@ -45,6 +45,9 @@ class Call:
     @property
     def snapshot_warnings(self) -> dict[str, object]:
         return self._pool.snapshot_warnings
+
+    def start_background(self, work: Coroutine[object, None, None]) -> None:
+        self._pool.start_background(work)
 
     @contextmanager
     def aside(self, seconds: float) -> Iterator["Call"]:

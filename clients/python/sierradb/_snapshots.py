@@ -1,5 +1,6 @@
 """The snapshots of `fold`, which are events in `<stream>~` under the stream's partition key."""
 
+import asyncio
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
@@ -90,34 +91,43 @@ class SnapshotCache:
         """Stores the state after the event `last`, unless another fold has stored a snapshot since `find`."""
         if self._format is None or last.name == ERASED:
             return
+        try:
+            if await self._append(self._format, state, last):
+                await self._erase_unless_intact(last)
+        except asyncio.CancelledError:
+            self._call.start_background(self._erase_unless_intact(last))
+            raise
+
+    async def erase(self, version: int) -> None:
+        with self._attempting(_CANNOT_ERASE) as call:
+            await call.send([(b"EERASE", self._stream, version, version, *self._key)], is_write=True)
+
+    async def _append(self, state_format: StateFormat, state: object, last: Event) -> bool:
+        """Returns whether the snapshot may be stored."""
         may_be_stored = False
         with self._attempting(_CANNOT_STORE) as call:
             metadata = {**self._label, "last_version": last.version, "last_event_id": str(last.id)}
-            payload = self._format.dump(state)
+            payload = state_format.dump(state)
             if len(payload) > _MAX_BYTES:
                 raise UnsupportedState("the state is larger than 32 MB")
             write = Write.append(self._stream, NewEvent(_NAME, payload, metadata))
             if not await self._is_intact(call, last):  # matters for a user who cannot erase
-                return
+                return False
             try:
                 await call.send([(*write.expecting(self._last_version), *self._key)], is_write=True)
             except WrongVersionError:
-                return
+                return False
             except RetryTimeoutError as error:
                 may_be_stored = error.outcome_unknown
                 raise
             may_be_stored = True
-        if may_be_stored:
-            with self._attempting(_CANNOT_ERASE) as call:
-                if not await self._is_intact(call, last):
-                    await self._erase(call, self._last_version + 1)
+        return may_be_stored
 
-    async def erase(self, version: int) -> None:
+    async def _erase_unless_intact(self, last: Event) -> None:
+        """Erases the new snapshot if an erasure or a deletion has overtaken the fold."""
         with self._attempting(_CANNOT_ERASE) as call:
-            await self._erase(call, version)
-
-    async def _erase(self, call: Call, version: int) -> None:
-        await call.send([(b"EERASE", self._stream, version, version, *self._key)], is_write=True)
+            if not await self._is_intact(call, last):
+                await self.erase(self._last_version + 1)
 
     async def _search(self, call: Call, state_format: StateFormat) -> Snapshot | None:
         start: Argument = b"+"

@@ -93,7 +93,7 @@ def test_invalid_events(store, stream):
     assert code_of(store.append, stream, EVENT, NewEvent("ö" * 128)) == "INVALIDARG"
     assert code_of(store.append, stream, NewEvent("Added", id="1")) == "INVALIDARG"
     assert code_of(store.append, stream, NewEvent("Added", bytes(2**25 + 1))) == "ERR"
-    with pytest.raises(SierraError, match="NoneType"):
+    with pytest.raises(SierraError):  # the message depends on the version of redis-py
         store.append(None, EVENT)
     with pytest.raises(TypeError, match="cannot store a set"):
         store.append(stream, NewEvent("Added", {1}))

@@ -213,6 +213,26 @@ def test_removal_just_before_the_append_erases_the_snapshot(store, command, stre
     assert stored() == [None]
 
 
+def test_canceled_fold_still_erases_its_snapshot(url, store, command, stream, stored, monkeypatch):
+    append = SnapshotCache._append
+
+    async def erase_and_cancel(*arguments):
+        await append(*arguments)
+        command("EERASE", stream, 0, 2)  # leaves the snapshot, like an erasure just before the append
+        raise asyncio.CancelledError
+
+    async def main():
+        async with AsyncStore.connect(url) as async_store:
+            with pytest.raises(asyncio.CancelledError):
+                await async_store.fold(stream, Log(), Recorder(), snapshots=EVERY_3)
+            await asyncio.wait(asyncio.all_tasks() - {asyncio.current_task()})
+
+    monkeypatch.setattr(SnapshotCache, "_append", erase_and_cancel)
+    store.append(stream, *[EVENT] * 3)
+    asyncio.run(main())
+    assert stored() == [None]
+
+
 def test_snapshot_that_has_survived_an_erasure_is_ignored_and_erased(store, command, stream, stored):
     store.append(stream, *[EVENT] * 3)
     applied(store, stream)
