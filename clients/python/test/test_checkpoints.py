@@ -286,7 +286,9 @@ def test_busy_old_instance_does_not_delay_a_new_version(start, catch_up, version
 def test_stop_rolls_back_before_the_next_event(catch_up, open_db, db):
     stop, handled = threading.Event(), []
     catch_up(db, lambda db, event: (insert(db, event), handled.append(event.version), stop.set()), stop=stop)
-    assert (handled, bookings(open_db), stored_token(open_db)) == ([0], [], "")
+    assert (handled, bookings(open_db)) == ([0], [])
+    catch_up(db, insert)  # the checkpoint may have passed the events of other tests, but none of this stream
+    assert bookings(open_db) == [0, 1]
 
 
 @only_sqlite
