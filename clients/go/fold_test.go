@@ -194,6 +194,20 @@ func TestServerNoSnapshotSurvivesARacingErasure(t *testing.T) {
 	}
 }
 
+// A user without the permission to erase could not remove the snapshot again.
+func TestServerErasureDuringAFoldPreventsTheSnapshot(t *testing.T) {
+	f := newFixture(t)
+	f.fill(3)
+	erase := func(count int, _ Event) (int, error) {
+		if count == 0 {
+			must(f.Erase(f.ctx, f.stream))
+		}
+		return count + 1, nil
+	}
+	equal(t, must(FoldStore(f.ctx, f.Store, f.stream, 0, erase, everyThree)), 3)
+	equal(t, f.snapshotNames(), "")
+}
+
 func TestServerSnapshotWithALostReplyIsCheckedAfterTheCallHasEnded(t *testing.T) {
 	f := newFixture(t)
 	f.fill(3)

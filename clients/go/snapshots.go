@@ -211,6 +211,9 @@ func (c *snapshotCache[S]) append(ctx context.Context, payload []byte) (int64, e
 		return Empty, d.err
 	}
 
+	if isIntact, err := c.isHeadIntact(ctx); !isIntact { // matters for a user who cannot erase
+		return Empty, err
+	}
 	w.expected = c.newest
 	reply, err := c.store.write(ctx, append(w.command(), "PARTITION_KEY", c.key))
 	timeout, timedOut := errors.AsType[*RetryTimeoutError](err)

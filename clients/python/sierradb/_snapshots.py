@@ -91,6 +91,8 @@ class SnapshotCache:
         """Stores the state after the event `last`, unless another fold has stored a snapshot since `find`."""
         if self._format is None or last.name == ERASED:
             return
+        if [last] != self._head.events:  # after a restore during the fold, the state can mix two histories
+            return
         try:
             if await self._append(self._format, state, last):
                 await self._erase_unless_intact(last)

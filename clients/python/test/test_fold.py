@@ -4,7 +4,7 @@ import asyncio
 import random
 import threading
 import weakref
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from uuid import uuid4
 
@@ -195,6 +195,19 @@ def test_erasure_during_a_fold_leaves_no_snapshot(store, stream, stored, small_p
         store.append(stream, *[EVENT] * count)
         store.fold(stream, Log(), Recorder(erase), snapshots=Snapshots(every=2))
         assert stored() == []
+
+
+def test_no_snapshot_is_stored_if_a_restore_has_replaced_the_last_event(store, stream, stored, monkeypatch):
+    create = SnapshotCache.__init__
+
+    def create_with_lost_head(cache, call, head, options):
+        head.events = [replace(head.events[0], id=uuid4())]
+        create(cache, call, head, options)
+
+    monkeypatch.setattr(SnapshotCache, "__init__", create_with_lost_head)
+    store.append(stream, *[EVENT] * 3)
+    assert applied(store, stream) == [0, 1, 2]
+    assert stored() == []
 
 
 @pytest.mark.parametrize("removal", [["EERASE", "-", "+"], ["ETRIM", "ALL"]])

@@ -41,12 +41,13 @@ export class Snapshots {
   /** The version of the snapshot stream. Undefined unless the lookup has succeeded. */
   private storedVersion?: bigint;
 
-  /** `limit` is the stream's version before the fold has read any event. */
+  /** `limit` and `headId` identify the stream's last event before the fold has read any other. */
   private constructor(
     private readonly context: SnapshotContext,
     private readonly stream: string,
     private readonly partitionKey: string,
     readonly limit: bigint,
+    private readonly headId: string,
     private readonly every: number,
     private readonly format: SnapshotFormat,
   ) {}
@@ -68,7 +69,8 @@ export class Snapshots {
         throw new SierraError("INVALIDARG the stream is a system stream or holds snapshots");
       }
       const format = new SnapshotFormat(initial, evolve, version, context.parser);
-      return new Snapshots(context, stream, partitionKey, leaderVersion, every, format);
+      const headId = String(head.rows.at(0)?.[4]);
+      return new Snapshots(context, stream, partitionKey, leaderVersion, headId, every, format);
     } catch (error) {
       warn(context.call, "use snapshots", stream, error);
       return undefined;
@@ -98,6 +100,8 @@ export class Snapshots {
   /** Stores a state that results from `count` events since its base, and ends with `lastRow`. */
   async storeIfDue(state: unknown, count: number, lastRow: Row): Promise<void> {
     if (count < this.every || isErased(lastRow) || this.storedVersion === undefined) return;
+    // After a restore during the fold, the state can mix two histories.
+    if (!isEvent(lastRow, this.limit, this.headId)) return;
     await this.context.call.unlessEnded(this.store(state, lastRow, this.storedVersion));
   }
 
@@ -134,6 +138,7 @@ export class Snapshots {
     let mayBeStored = false;
     await this.attempt("store a snapshot", async (call) => {
       const event = encodeEvent(this.format.encode(state, lastRow));
+      if (!(await this.isIntact(call, lastRow))) return; // matters for a user who cannot erase
       const options = [
         "PARTITION_KEY",
         this.partitionKey,

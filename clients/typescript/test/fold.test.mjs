@@ -6,6 +6,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { createClient } from "redis";
 import { RetryTimeoutError, SierraError, Store, TrimmedError } from "sierradb";
 import { Connection } from "../dist/connection.js";
+import { field } from "../dist/protocol.js";
 import { inTurn, row, setUp } from "./fake-node.mjs";
 
 const urls = process.env.STORE_URL?.split(",");
@@ -365,6 +366,27 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
       await fold();
       assert.deepEqual(await storedNames(), ["$erased"]);
     }
+  });
+
+  test("an erasure during a fold prevents the snapshot, which a user may be unable to erase", async () => {
+    await fill(1002);
+    intercept(isSecondPage, (proceed) => proceed().finally(() => store.erase(stream)));
+    await fold();
+    assert.deepEqual(await stored(), []);
+  });
+
+  test("no snapshot is stored if a restore has replaced the last event", async () => {
+    await fill(3);
+    intercept(
+      ([name, id, start]) => name === "ESCAN" && id === stream && start === "+",
+      async (proceed) => {
+        const [page] = await proceed();
+        field(page, "events")[0][4] = randomUUID();
+        return [page];
+      },
+    );
+    assert.equal(await applied(), 3);
+    assert.deepEqual(await stored(), []);
   });
 
   test("no snapshot is built from pages on both sides of an erasure", async () => {
