@@ -114,8 +114,8 @@ public record MetaFile(
         if (device.exists(BackupDirectoryLayout.UNFINISHED_RESTORE)) {
             throw new IOException(
                     device.describe(PATH)
-                            + " is missing, because the directory holds an interrupted restore: run"
-                            + " the restore again");
+                            + " is missing, because the directory holds "
+                            + BackupDirectoryLayout.describeUnfinished(device));
         }
         if (!device.list("buckets").isEmpty()) {
             throw new IOException(missing(device) + ", or start with another directory");

@@ -10,6 +10,7 @@ import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.cli.store.StandbyMetricsFile;
 import io.sierra.server.connection.FrontEndStatus;
 import io.sierra.server.groups.Group;
 import io.sierra.server.groups.GroupText;
@@ -28,6 +29,7 @@ import io.sierra.storage.backup.internal.BackupTimes;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Collections;
@@ -38,6 +40,13 @@ import java.util.UUID;
 /** Puts nodes into the states that make them report every metric, including conditional metrics. */
 public final class MetricCoverageFixture {
     private MetricCoverageFixture() {}
+
+    /** Returns the metrics file of a standby. */
+    public static String ofStandby(Path directory) throws IOException {
+        Path file = directory.resolve("standby.prom");
+        new StandbyMetricsFile(file, directory).createIfMissing();
+        return Files.readString(file);
+    }
 
     /** Scrapes a fake cluster node and a real standalone node, and concatenates the results. */
     public static String scrape(Path directory) throws Exception {

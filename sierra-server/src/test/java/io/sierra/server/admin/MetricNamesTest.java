@@ -13,7 +13,10 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that the dashboard, alerts and manual refer only to metrics that the server exports. */
+/**
+ * Tests that the dashboard, alerts and manual refer only to metrics that the server or a standby
+ * exports.
+ */
 @IntegrationTest
 final class MetricNamesTest {
     private static final List<String> REFERENCING_FILES =
@@ -31,7 +34,10 @@ final class MetricNamesTest {
 
     @Test
     void referencedMetrics_areExported() throws Exception {
-        Set<String> exported = namesIn(MetricCoverageFixture.scrape(directory));
+        Set<String> exported =
+                namesIn(
+                        MetricCoverageFixture.scrape(directory)
+                                + MetricCoverageFixture.ofStandby(directory));
         for (String reader : REFERENCING_FILES) {
             Set<String> referenced = namesIn(Files.readString(Path.of(reader)));
             // Names such as sierradb_0… are package file names, not metrics.

@@ -67,6 +67,12 @@ final class MetricsPageTest {
                             Any scrub finding means [corruption](../operate/corruption.md).
                             """),
                     new Section(
+                            "Standby",
+                            "standby_",
+                            """
+                            No server reports these metrics. `restore --prepare --metrics-file` writes them for the node exporter. See [Disaster recovery](../operate/disaster-recovery.md).
+                            """),
+                    new Section(
                             "Erasure, retention and cold storage",
                             "eras|retention_|archive_",
                             """
@@ -128,6 +134,8 @@ final class MetricsPageTest {
                                 .map(name -> name.replaceAll("^" + PREFIX + "|_(total|info)$", "")))
                 .as("MetricCoverageFixture must make the server report every metric")
                 .containsExactlyInAnyOrderElementsOf(declaredNames());
+        String standby = MetricCoverageFixture.ofStandby(directory);
+        FAMILY.matcher(standby).results().forEach(family -> families.put(family.group(1), family));
 
         ReferencePageBuilder page = new ReferencePageBuilder("Metrics reference");
         page.add(
@@ -153,7 +161,7 @@ final class MetricsPageTest {
                             List.of(
                                     code(name),
                                     family.group(3),
-                                    labelsOf(name, scrape),
+                                    labelsOf(name, scrape + standby),
                                     markUp(family.group(2)),
                                     alertsOf(name, alerts)));
                 }

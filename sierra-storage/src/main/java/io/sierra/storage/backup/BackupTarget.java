@@ -9,6 +9,7 @@ import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.backup.internal.DirectoryObjectStore;
 import io.sierra.storage.backup.internal.DivergedStoreException;
 import io.sierra.storage.backup.internal.ObjectStore;
+import io.sierra.storage.backup.internal.restore.SegmentPreview;
 import io.sierra.storage.backup.internal.targets.BackupId;
 import io.sierra.storage.backup.internal.targets.ColdCopyDevice;
 import io.sierra.storage.backup.internal.targets.DamagedTargetException;
@@ -108,6 +109,7 @@ public final class BackupTarget implements AutoCloseable {
     private final Device device;
     private @Nullable ManifestCache sharedManifests;
     private final boolean isRestore;
+    private final SegmentPreview preview;
     private Predicate<SegmentCopy> needsChecksum = _ -> true;
     private int maxTombstones = (int) (HeapPlan.CURRENT.heapBytes() / HEAP_BYTES_PER_TOMBSTONE);
 
@@ -116,12 +118,13 @@ public final class BackupTarget implements AutoCloseable {
 
     @Internal
     public BackupTarget(Device device) {
-        this(device, /* isRestore= */ false);
+        this(device, /* isRestore= */ false, SegmentPreview.NONE);
     }
 
-    private BackupTarget(Device device, boolean isRestore) {
+    private BackupTarget(Device device, boolean isRestore, SegmentPreview preview) {
         this.device = device;
         this.isRestore = isRestore;
+        this.preview = preview;
     }
 
     /**
@@ -129,7 +132,15 @@ public final class BackupTarget implements AutoCloseable {
      */
     @Internal
     public static BackupTarget ofRestore(Device device) {
-        return new BackupTarget(device, /* isRestore= */ true);
+        return ofRestore(device, SegmentPreview.NONE);
+    }
+
+    static BackupTarget ofRestore(Device device, SegmentPreview preview) {
+        return new BackupTarget(device, /* isRestore= */ true, preview);
+    }
+
+    SegmentPreview preview() {
+        return preview;
     }
 
     /** Returns how many tombstones a backup or restore may hold in memory. */

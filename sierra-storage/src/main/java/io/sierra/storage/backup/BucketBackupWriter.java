@@ -475,11 +475,13 @@ final class BucketBackupWriter implements AutoCloseable {
         coveredRanges.clear();
     }
 
-    /** Consults the copy's filter. A restore has no filters, and no filter can exclude a prefix. */
+    /** Consults the copy's filter, or the preview of a restore. No filter can exclude a prefix. */
     private boolean mayHoldStreamsOf(List<Erasure> ranges, SegmentCopy copy) throws IOException {
-        if (target.isRestore()
-                || ranges.stream().anyMatch(range -> range.expiry() instanceof Expiry.Prefix)) {
+        if (ranges.stream().anyMatch(range -> range.expiry() instanceof Expiry.Prefix)) {
             return true;
+        }
+        if (target.isRestore()) {
+            return target.preview().mayHoldStreamsOf(segment(copy.segmentNumber()), ranges);
         }
         Optional<SegmentStreamFilter> filter = SegmentStreamFilter.load(target.device(), copy);
         if (filter.isEmpty()) {
@@ -495,8 +497,18 @@ final class BucketBackupWriter implements AutoCloseable {
                 || ranges.stream().map(Erasure::streamId).anyMatch(filter.get()::mayContain);
     }
 
-    /** Reads the checkpoint at the start of a segment; the result is indexed by partition. */
+    /** Returns the first sequence of each partition in a segment, indexed by partition. */
     private long[] firstSequencesOf(SegmentCopy copy) throws IOException {
+        Optional<List<Position>> known =
+                target.preview().checkpointOf(segment(copy.segmentNumber()));
+        long[] starts = new long[store.partitionCount()];
+        for (Position start : known.isPresent() ? known.get() : readCheckpoint(copy)) {
+            starts[start.partitionId()] = start.nextSequence();
+        }
+        return starts;
+    }
+
+    private List<Position> readCheckpoint(SegmentCopy copy) throws IOException {
         FileWindow window = new FileWindow(target.open(copy), _ -> {}, FileWindow.BLOCK_BYTES);
         try (FrameWalk frames =
                 FrameWalk.upTo(
@@ -507,11 +519,7 @@ final class BucketBackupWriter implements AutoCloseable {
                 throw new DamagedTargetException(
                         target.describe(copy) + " has a corrupt checkpoint");
             }
-            long[] starts = new long[store.partitionCount()];
-            frames.frame()
-                    .checkpoint()
-                    .forEach(start -> starts[start.partitionId()] = start.nextSequence());
-            return starts;
+            return frames.frame().checkpoint();
         }
     }
 

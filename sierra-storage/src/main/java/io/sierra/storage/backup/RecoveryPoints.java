@@ -245,13 +245,13 @@ public final class RecoveryPoints {
     }
 
     /** Estimates the size of the deltas between a backup and the next base. */
-    long bytesAfter(BackupManifest backup) throws IOException {
+    public long bytesAfter(BackupManifest backup) throws IOException {
         long end = nextBase(backup.id(), target.baseIds()).orElse(Long.MAX_VALUE);
         return log.summarize(BackupId.deltaOf(backup.id()), end).bytes();
     }
 
     /** Returns true if the deltas after a base may erase or trim events. */
-    boolean mayDeleteAfter(BackupManifest base) throws IOException {
+    public boolean mayDeleteAfter(BackupManifest base) throws IOException {
         return log.newestAfter(BackupId.deltaOf(base.id()), DeltaHeader::continuesChain)
                 .filter(newest -> Features.hasOrders(newest.extend(base.store()).features()))
                 .isPresent();

@@ -1,6 +1,7 @@
 package io.sierra.storage.backup;
 
 import io.sierra.protocol.internal.Internal;
+import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.backup.internal.LaterDeletions;
 import io.sierra.storage.backup.internal.RestoreProblem;
 import io.sierra.storage.backup.internal.restore.RestoreDirectory;
@@ -24,8 +25,8 @@ public final class Restore {
     private Restore() {}
 
     /**
-     * Opens and locks the directory to restore into, which must be empty or hold an unfinished
-     * restore.
+     * Opens and locks the directory to restore into, which must be empty, or hold an unfinished
+     * restore or a standby.
      */
     public static Device openEmpty(Path directory) throws IOException {
         return RestoreDirectory.open(directory);
@@ -37,7 +38,7 @@ public final class Restore {
      * @param device a directory from {@link #openEmpty}
      * @return the reason for each partition that is offline because the backed-up store was corrupt
      * @throws IOException listing all missing or corrupt files of the backup; the device is then
-     *     emptied again as far as possible
+     *     emptied again as far as possible, unless it was a standby
      */
     public static Map<Integer, String> restore(
             BackupTarget source, BackupManifest manifest, Device device, BackupListener listener)
@@ -73,6 +74,7 @@ public final class Restore {
      *
      * @param offlineReasons the reason for each partition that is offline
      * @param isPartial true if the backup was made from a node that lacks partitions of its cluster
+     * @param isPromotion true if the directory was a standby
      * @param coldDirectory the store's own directory in cold storage, if any segment is there
      */
     @Internal
@@ -82,6 +84,7 @@ public final class Restore {
             List<RestoreProblem> problems,
             boolean isPartial,
             boolean hasDeadlineRecords,
+            boolean isPromotion,
             Optional<String> coldDirectory) {}
 
     /** Restores a backup and its deltas up to a time, and applies the selected later deletions. */
@@ -93,6 +96,7 @@ public final class Restore {
             LaterDeletions deletions,
             Instant until)
             throws IOException {
+        boolean isStandby = BackupDirectoryLayout.isStandby(device);
         try {
             Result result =
                     new RestoreAttempt(
@@ -110,7 +114,9 @@ public final class Restore {
             result.problems().forEach(problem -> report(problem, listener));
             return result;
         } catch (IOException e) {
-            new RestoreDirectory(device).clear(e);
+            if (!isStandby) {
+                new RestoreDirectory(device).clear(e);
+            }
             if (e instanceof BrokenChainException broken) {
                 throw new IOException(
                         e.getMessage()

@@ -10,27 +10,24 @@ import io.sierra.storage.backup.internal.AsItWasMark;
 import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.backup.internal.LaterDeletions;
 import io.sierra.storage.backup.internal.RestoreProblem;
-import io.sierra.storage.backup.internal.restore.BackupSegments;
+import io.sierra.storage.backup.internal.restore.BaseCopy;
 import io.sierra.storage.backup.internal.restore.ColdStorageMover;
 import io.sierra.storage.backup.internal.restore.LaterTombstoneScanner;
 import io.sierra.storage.backup.internal.restore.PreArchiveEraser;
+import io.sierra.storage.backup.internal.restore.PreparedSegments;
 import io.sierra.storage.backup.internal.restore.RestoreDirectory;
 import io.sierra.storage.backup.internal.restore.RestoreSettings;
-import io.sierra.storage.backup.internal.restore.RestoreSpace;
-import io.sierra.storage.backup.internal.restore.RestoreWorkers;
 import io.sierra.storage.backup.internal.restore.SegmentPipeline;
 import io.sierra.storage.backup.internal.restore.SpooledErasures;
 import io.sierra.storage.backup.internal.restore.TombstoneReplayer;
 import io.sierra.storage.backup.internal.restore.TombstoneSpool;
 import io.sierra.storage.backup.internal.restore.UnfinishedStoreDevice;
-import io.sierra.storage.backup.internal.targets.BackupId;
 import io.sierra.storage.backup.internal.targets.DamagedTargetException;
 import io.sierra.storage.bucket.internal.CreatedBuckets;
 import io.sierra.storage.bucket.internal.UnstartedOwnerMark;
 import io.sierra.storage.check.IncompletePartitionMarker;
 import io.sierra.storage.check.PendingRewind;
 import io.sierra.storage.erase.SegmentEraser;
-import io.sierra.storage.internal.CloneId;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -94,80 +91,43 @@ public final class RestoreAttempt {
     public Restore.Result run(
             long untilMillis, String requiredId, Map<SegmentCopy, String> corrupt, boolean salvages)
             throws IOException {
-        if (device.exists(MetaFile.PATH)) {
-            throw new IOException(
-                    device.describe("") + " already holds a store: specify an empty directory");
-        }
-        boolean hasDeltas =
-                BackupId.isBase(manifest.id()) && BackupId.millisOf(manifest.id()) < untilMillis;
-        RestoreDirectory directory = new RestoreDirectory(device);
+        boolean hasDeltas = BaseCopy.hasDeltas(manifest, untilMillis);
         Restore.Result result;
-        try (RestoreWorkers workers = new RestoreWorkers(source);
+        try (BaseCopy base = new BaseCopy(source, manifest, device, settings, listener);
                 PreArchiveEraser early =
                         new PreArchiveEraser(
                                 source, manifest, device, deletions, hasDeltas, shardRecords())) {
-            BackupSegments backup = new BackupSegments(source, manifest, corrupt, workers);
-            if (!salvages) {
-                backup.requireUsable();
-            }
-
-            CloneId cloneId = CloneId.ofTarget(source.device());
-            ColdStorageMover cold =
-                    new ColdStorageMover(
-                            device, store.storeId(), cloneId, settings, early, listener);
-            if (device.exists("buckets") && !settings.mayArchive() && device.totalBytes() > 0) {
-                // A rerun that lacks the settings must not delete the work of the earlier run.
-                new RestoreSpace(device, settings, cold, backup, Set.of(), device.totalBytes())
-                        .requireFit();
-            }
-            Set<SegmentCopy> kept = directory.keepSegmentsOf(manifest, settings, workers);
-            RestoreSpace space =
-                    new RestoreSpace(device, settings, cold, backup, kept, device.usableBytes());
-            plan(space, hasDeltas ? points.bytesAfter(manifest) : 0, untilMillis);
-            if (!kept.isEmpty()) {
-                listener.warning(
-                        "reusing %,d verified segments of an earlier attempt"
-                                .formatted(kept.size()));
-            }
-            directory.begin(store.bucketCount());
-            cloneId.writeToStore(device);
-            try (SegmentPipeline segments =
-                    new SegmentPipeline(device, store, settings, workers, cold, listener)) {
-                segments.copy(backup, kept);
-                if (salvages) {
-                    recordCorruption(corrupt);
-                } else {
-                    backup.requireUsable();
-                }
-                if (hasDeltas || salvages) {
-                    applyDeltas(segments.rewritingDevice(), untilMillis, requiredId);
-                } else {
-                    removeMisplacedPartitions(segments.rewritingDevice());
-                }
-                result = build(segments, early, cold);
-            } catch (IOException e) {
-                throw space.explain(e);
-            }
+            PreparedSegments prepared = base.prepared();
+            result =
+                    base.run(
+                            untilMillis,
+                            corrupt,
+                            salvages,
+                            segment -> {
+                                prepared.verifyAndForget(segment);
+                                return early.applyTo(segment);
+                            },
+                            (segments, cold) -> {
+                                var _ = segments.copy();
+                                if (salvages) {
+                                    recordCorruption(corrupt);
+                                }
+                                if (hasDeltas || salvages) {
+                                    applyDeltas(segments, untilMillis, requiredId);
+                                } else {
+                                    removeMisplacedPartitions(segments.rewritingDevice());
+                                }
+                                return build(segments, prepared, early, cold);
+                            });
+            prepared.forgetAll();
         }
-        directory.finish();
+        new RestoreDirectory(device).finish();
         return result;
     }
 
     /** The store that receives the tombstones needs most of the heap. */
     private int shardRecords() {
         return Math.ceilDiv(source.maxTombstones(), 4);
-    }
-
-    private void plan(RestoreSpace space, long deltaBytes, long untilMillis) throws IOException {
-        // All data is copied, and then read for the indexes.
-        listener.planned(space.dataBytes() + manifest.lengthBytes() + 2 * deltaBytes);
-        if (deltaBytes > 0) {
-            space.addDeltas(
-                    deltaBytes,
-                    /* mayShrink= */ untilMillis < Long.MAX_VALUE
-                            || points.mayDeleteAfter(manifest));
-        }
-        space.requireFit();
     }
 
     private void recordCorruption(Map<SegmentCopy, String> corrupt) {
@@ -184,7 +144,7 @@ public final class RestoreAttempt {
                                 : copy);
     }
 
-    private void applyDeltas(Device segments, long untilMillis, String requiredId)
+    private void applyDeltas(SegmentPipeline segments, long untilMillis, String requiredId)
             throws IOException {
         Map<SegmentCopy, SegmentCopy> originals = new HashMap<>();
         BackupManifest base =
@@ -196,7 +156,8 @@ public final class RestoreAttempt {
         // Unchanged segments keep their names, by which the search for later tombstones skips them.
         manifest =
                 points.extend(
-                                BackupTarget.ofRestore(segments),
+                                BackupTarget.ofRestore(
+                                        segments.rewritingDevice(), segments.preview()),
                                 base,
                                 untilMillis,
                                 requiredId,
@@ -239,23 +200,26 @@ public final class RestoreAttempt {
 
     /** Applies the later deletions, and writes all remaining files. */
     private Restore.Result build(
-            SegmentPipeline segments, PreArchiveEraser early, ColdStorageMover cold)
+            SegmentPipeline segments,
+            PreparedSegments prepared,
+            PreArchiveEraser early,
+            ColdStorageMover cold)
             throws IOException {
         Map<Integer, String> offlineReasons;
         try (TombstoneSpool spool = new TombstoneSpool(device, shardRecords())) {
-            boolean hasErased = applyLaterErasures(spool, segments.rewritingDevice());
+            boolean hasErased = applyLaterErasures(spool, segments);
             cold.onAllErasuresApplied();
             offlineReasons = segments.finish(manifest);
             if (hasErased || early.hasErased()) {
                 store = store.withAlso(Features.ERASURES); // the backup may predate all erasures
             }
-            if (settings.compresses()) {
+            if (settings.compresses() || prepared.hasCompressed()) {
                 store = store.withAlso(Features.COMPRESSED);
             }
             if (store.features().contains(Features.EXPIRED)) {
                 recordTimeOfBackup();
             }
-            writeTombstones(spool, cold);
+            writeTombstones(spool, prepared, cold);
             segments.completeMoves(); // of the store that has received the tombstones
         }
         manifest.damages()
@@ -281,25 +245,34 @@ public final class RestoreAttempt {
                 problems,
                 source.isPartial(manifest),
                 segments.hasDeadlineRecords(),
+                prepared.isStandby(),
                 coldDirectory);
     }
 
     /** Returns true if any segment had erased contents. */
-    private boolean applyLaterErasures(TombstoneSpool spool, Device segments) throws IOException {
+    private boolean applyLaterErasures(TombstoneSpool spool, SegmentPipeline pipeline)
+            throws IOException {
+        Device segments = pipeline.rewritingDevice();
         LaterTombstoneScanner later =
                 new LaterTombstoneScanner(
-                        source, device, manifest, listener, deletions, spool, problems::add);
+                        source, segments, manifest, listener, deletions, spool, problems::add);
         later.scanAll();
         return deletions != LaterDeletions.NONE
-                && new SpooledErasures(spool, manifest, listener)
+                && new SpooledErasures(spool, manifest, pipeline.preview(), listener)
                         .applyTo(manifest.segments(), segments);
     }
 
-    private void writeTombstones(TombstoneSpool spool, ColdStorageMover cold) throws IOException {
+    private void writeTombstones(
+            TombstoneSpool spool, PreparedSegments prepared, ColdStorageMover cold)
+            throws IOException {
         Device unfinished = new UnfinishedStoreDevice(device);
         store.write(unfinished);
         TombstoneReplayer replayer = new TombstoneReplayer(spool, deletions, manifest, listener);
-        int written = replayer.prepare() ? replayer.applyTo(unfinished, store, cold) : 0;
+        if (!replayer.prepare()) {
+            return;
+        }
+        prepared.forgetAll();
+        int written = replayer.applyTo(unfinished, store, cold);
         if (written > 0) {
             listener.expired(written);
         }

@@ -53,7 +53,7 @@ record ArchivedFile(String target) {
         return Math.max(target.lastIndexOf('/'), target.lastIndexOf(File.separatorChar)) + 1;
     }
 
-    private String name() {
+    String name() {
         return target.substring(nameStart());
     }
 

@@ -8,16 +8,19 @@ import io.sierra.storage.index.WritePace;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
 
 /**
  * Indexes, compresses and archives the sealed segments of a bucket that no store has opened yet.
@@ -25,7 +28,7 @@ import java.util.function.BooleanSupplier;
  */
 @Internal
 public final class OfflineBucket implements AutoCloseable {
-    private static final String NOT_THE_OWNER = "restore into an empty directory";
+    static final String NOT_THE_OWNER = "restore into an empty directory";
 
     private final Device device;
     private final MetaFile store;
@@ -34,9 +37,7 @@ public final class OfflineBucket implements AutoCloseable {
     private final BucketArchive archive;
     private final StreamKey users;
     private final Set<Integer> segmentsWithUsers = ConcurrentHashMap.newKeySet();
-
-    /** Only ever set, and read once all calls of {@link #index} have finished. */
-    private boolean hasDeadlineRecords;
+    private final Set<Integer> segmentsWithDeadlines = ConcurrentHashMap.newKeySet();
 
     /** Opens a bucket whose first {@code segmentCount} segments may be in cold storage. */
     public OfflineBucket(Device device, MetaFile store, int bucketId, int segmentCount)
@@ -63,7 +64,7 @@ public final class OfflineBucket implements AutoCloseable {
 
     private void observe(UnconfirmedEntry entry) {
         if (entry.hasDeadlineRecord()) {
-            hasDeadlineRecords = true;
+            segmentsWithDeadlines.add(entry.segmentNumber());
         }
         if (entry.lastVersionOf(users.high(), users.low()) >= 0) {
             segmentsWithUsers.add(entry.segmentNumber());
@@ -82,12 +83,35 @@ public final class OfflineBucket implements AutoCloseable {
 
     /** Returns true if any indexed segment has a deadline record. */
     public boolean hasDeadlineRecords() {
-        return hasDeadlineRecords;
+        return !segmentsWithDeadlines.isEmpty();
+    }
+
+    public boolean hasDeadlineRecords(int segmentNumber) {
+        return segmentsWithDeadlines.contains(segmentNumber);
+    }
+
+    /** Returns true if an indexed segment has a committed event of any of the streams. */
+    public boolean indexesAny(int segmentNumber, Collection<StreamKey> streams) throws IOException {
+        long[] keys =
+                streams.stream()
+                        .flatMapToLong(key -> LongStream.of(key.high(), key.low()))
+                        .toArray();
+        return reindex.indexes().hasAnyStream(segmentNumber, keys);
+    }
+
+    /** Returns the partitions' positions at the start of a segment. Throws if they are corrupt. */
+    public List<Checkpoint.Position> checkpointOf(int segmentNumber) throws IOException {
+        return SegmentEntryIndex.checkpoint(reindex.files(), bucketId, segmentNumber);
+    }
+
+    /** Describes the losses that {@link #index} has found. */
+    public Collection<String> losses() {
+        return reindex.damages().values();
     }
 
     /** Returns true if {@link #index} has found that entries are lost. */
     public boolean hasLosses() {
-        return !reindex.damages().isEmpty();
+        return !losses().isEmpty();
     }
 
     /**
@@ -152,6 +176,12 @@ public final class OfflineBucket implements AutoCloseable {
         }
     }
 
+    /** Returns the numbers of the segments that may have an unlinked copy in cold storage. */
+    public static Set<Integer> segmentsWithUnlinkedCopies(Device device, int bucketId)
+            throws IOException {
+        return Set.copyOf(ArchiveNotes.segments(device, bucketId));
+    }
+
     private static List<ArchivedFile> coldFilesOf(Device device, SegmentId segment)
             throws IOException {
         List<ArchivedFile> files = new ArrayList<>(ArchiveNotes.of(device, segment));
@@ -160,7 +190,7 @@ public final class OfflineBucket implements AutoCloseable {
     }
 
     /** Throws on an empty mount point, which only hides the directory. */
-    private static boolean isDirectoryDeleted(Device device, ArchivedFile file) throws IOException {
+    static boolean isDirectoryDeleted(Device device, ArchivedFile file) throws IOException {
         Path directory = Path.of(file.directoryPath());
         return !ColdStorageRoot.open(device, String.valueOf(directory.getParent()))
                 .exists(String.valueOf(directory.getFileName()));

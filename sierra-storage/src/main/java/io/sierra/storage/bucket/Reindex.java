@@ -85,6 +85,10 @@ public final class Reindex implements AutoCloseable {
                 Math.clamp(heapBytes / SegmentLengths.INDEX_BYTES_PER_EVENT, 1, Integer.MAX_VALUE));
     }
 
+    IndexFiles indexes() {
+        return indexes;
+    }
+
     BucketFiles files() {
         return files;
     }

@@ -76,6 +76,32 @@ public final class IndexFiles {
         store.build(segmentNumber, maxHeapEvents).discard();
     }
 
+    /** Returns the version of the index files that this release reads and writes. */
+    @Internal
+    public static int formatVersion() {
+        return IndexFileHeader.VERSION;
+    }
+
+    /**
+     * Returns true if a segment's own index has an entry for any of the streams.
+     *
+     * @param keys the high and the low half of each stream's key
+     */
+    @Internal
+    public boolean hasAnyStream(int segmentNumber, long[] keys) throws IOException {
+        IndexTable table = store.open(new SegmentRange(segmentNumber, segmentNumber));
+        try {
+            for (int at = 0; at < keys.length; at += 2) {
+                if (table.series(IndexKind.STREAM).lastNumber(keys[at], keys[at + 1]) >= 0) {
+                    return true;
+                }
+            }
+            return false;
+        } finally {
+            table.discard();
+        }
+    }
+
     /** Rebuilds the index of a sealed segment, replacing each file atomically. */
     public void rebuild(int segmentNumber) throws IOException {
         store.deleteTemporaries(segmentNumber);

@@ -101,7 +101,8 @@ public final class MetaPatcher {
             if (device.exists(BackupDirectoryLayout.UNFINISHED_RESTORE)) {
                 throw new IOException(
                         device.describe("")
-                                + " holds an interrupted restore: run the restore again");
+                                + " holds "
+                                + BackupDirectoryLayout.describeUnfinished(device));
             }
         }
         MetaFile meta = inBackup;

@@ -1,6 +1,8 @@
 package io.sierra.storage.backup.internal;
 
+import io.sierra.storage.io.Device;
 import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
 
 /** File names in a backup target, relative to its directory. */
 public final class BackupDirectoryLayout {
@@ -21,6 +23,23 @@ public final class BackupDirectoryLayout {
     private static final String COPY_SUFFIX = ".evts";
 
     private BackupDirectoryLayout() {}
+
+    /** Returns the directory of a standby that lists the prepared segments of a bucket. */
+    public static String preparedDirectory(int bucketId) {
+        return SegmentId.bucketDirectory(bucketId) + "/prepared";
+    }
+
+    /** Returns true if {@code restore --prepare} has written to a data directory. */
+    public static boolean isStandby(Device directory) throws IOException {
+        return directory.exists(preparedDirectory(0));
+    }
+
+    /** Describes a data directory that has the marker {@value #UNFINISHED_RESTORE}. */
+    public static String describeUnfinished(Device directory) throws IOException {
+        return isStandby(directory)
+                ? "a standby: to promote the standby, run the restore without --prepare"
+                : "an interrupted restore: run the restore again";
+    }
 
     /** Directory with the segment copies of a bucket. */
     public static String segmentsDirectory(int bucketId) {

@@ -60,6 +60,13 @@ final class DeadlineReport {
         }
     }
 
+    /** For a promotion, which must not wait for the catalog. */
+    static void printWithoutCount(PrintWriter out) {
+        out.printf(
+                "The store may have pending deadlines, which a promotion does not count.%n%s%n",
+                ADVICE);
+    }
+
     private void count(EventReader reader, long[] watermarks) throws IOException {
         while (true) {
             try {

@@ -15,6 +15,7 @@ import io.sierra.storage.backup.internal.LaterDeletions;
 import io.sierra.storage.backup.internal.RestoreProblem;
 import io.sierra.storage.backup.internal.restore.FallbackRestore;
 import io.sierra.storage.backup.internal.restore.RestoreSettings;
+import io.sierra.storage.backup.internal.restore.Standby;
 import io.sierra.storage.backup.internal.targets.BackupId;
 import io.sierra.storage.backup.internal.targets.TargetLocation;
 import io.sierra.storage.io.Device;
@@ -37,10 +38,10 @@ import picocli.CommandLine.Parameters;
         name = "restore",
         description = {
             "Create a store from a backup.",
-            "The data directory must be empty, or hold an unfinished restore, whose verified"
-                + " segments are reused. The command verifies the checksum of every file and builds"
-                + " the indexes. If a base is corrupt, the command uses an older base and its"
-                + " deltas.",
+            "The data directory must be empty, or hold an unfinished restore or a standby, whose"
+                + " verified segments are reused. The command verifies the checksum of every file"
+                + " and builds the indexes. If a base is corrupt, the command uses an older base"
+                + " and its deltas.",
             "The command reads the settings of the server. With segment.codec, it compresses the"
                 + " segments. With archive.directory, it moves the oldest segments to cold storage"
                 + " while disk space is short."
@@ -53,6 +54,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = {
             "  sierradb restore s3://bucket/shop --to-time 2027-01-05T09:41Z --dir data",
+            "  sierradb restore s3://bucket/shop --dir data --prepare",
             "  sierradb restore /mnt/backup --dir /var/lib/sierradb-new",
             "  sierradb restore /mnt/backup --backup 2026-11-21T17-13-01.042Z --dir copy --drill"
         })
@@ -127,6 +129,22 @@ final class RestoreCommand extends StoreCommand {
                             + " --accept-loss.")
     private boolean salvages;
 
+    @Option(
+            names = "--prepare",
+            description =
+                    "Create or update a standby: download and index the newest base, but create no"
+                        + " store. A later restore into the same directory then adds only what is"
+                        + " new.")
+    private boolean prepares;
+
+    @Option(
+            names = "--metrics-file",
+            paramLabel = "FILE",
+            description =
+                    "With --prepare, write the time of the last successful run to this file, for"
+                            + " the textfile collector of the Prometheus node exporter.")
+    private @Nullable Path metricsFile;
+
     RestoreCommand(Host host) {
         super(host);
     }
@@ -144,6 +162,25 @@ final class RestoreCommand extends StoreCommand {
 
     @Override
     public Integer call() throws IOException, SettingsException {
+        requireValidOptions();
+        Optional<Instant> time = Optional.ofNullable(toTime).map(this::parseTime);
+        ServerConfig config = serverConfig();
+        config.codec().requireAvailable();
+        if (prepares) {
+            prepare(config.settings().directory(), settingsOf(config, isDrill));
+            return 0;
+        }
+        try (TargetLocation location = openTarget();
+                BackupTarget backups = location.open()) {
+            return restore(
+                    backups,
+                    request(backups, time, settingsOf(config, isDrill)),
+                    config.settings().directory(),
+                    time.isPresent() || location.isContinuous());
+        }
+    }
+
+    private void requireValidOptions() {
         if (!hasDirOption()) {
             throw wrongUsage("--dir is required: specify the directory to restore into");
         }
@@ -152,18 +189,56 @@ final class RestoreCommand extends StoreCommand {
                     "--undo-trims applies later erasures and --as-it-was does not: specify only"
                             + " one");
         }
-        Optional<Instant> time = Optional.ofNullable(toTime).map(this::parseTime);
-        ServerConfig config = serverConfig();
-        config.codec().requireAvailable();
-        try (TargetLocation location =
-                        TargetArgument.openPatiently(
-                                requireNonNull(target), this::inWorkingDirectory, err());
-                BackupTarget backups = location.open()) {
-            return restore(
-                    backups,
-                    request(backups, time, settingsOf(config, isDrill)),
-                    config.settings().directory(),
-                    time.isPresent() || location.isContinuous());
+        if (prepares
+                && (toTime != null
+                        || backup != null
+                        || skipLaterDeletions
+                        || undoTrims
+                        || salvages)) {
+            throw wrongUsage(
+                    "--prepare always follows the newest base: pass --to-time, --backup,"
+                            + " --as-it-was, --undo-trims and --salvage only when you promote the"
+                            + " standby");
+        }
+        if (metricsFile != null && !prepares) {
+            throw wrongUsage(
+                    "--metrics-file reports on a standby: add --prepare, or omit --metrics-file");
+        }
+    }
+
+    private TargetLocation openTarget() throws IOException {
+        return TargetArgument.openPatiently(
+                requireNonNull(target), this::inWorkingDirectory, err());
+    }
+
+    private BackupProgress startProgress() {
+        BackupProgress progress =
+                new BackupProgress(
+                        err(),
+                        progress(Progress.Unit.BYTES).withLogLines(),
+                        ReadThrottle.UNLIMITED);
+        progress.setPasses(2); // one to copy, and one to index
+        return progress;
+    }
+
+    private void prepare(Path directory, RestoreSettings settings) throws IOException {
+        StandbyMetricsFile metrics =
+                metricsFile == null
+                        ? null
+                        : new StandbyMetricsFile(inWorkingDirectory(metricsFile), directory);
+        if (metrics != null) {
+            metrics.createIfMissing();
+        }
+        try (TargetLocation location = openTarget();
+                BackupTarget backups = location.open();
+                Device device = Restore.openEmpty(directory);
+                BackupProgress progress = startProgress()) {
+            Standby.Status status =
+                    new Standby(backups, device, settings, progress).prepare(Instant.now());
+            StandbyReport.print(status, directory, progress.end(), out());
+            if (metrics != null) {
+                metrics.write(Instant.now(), status.recoveryPoint(), status.deltaBytes());
+            }
         }
     }
 
@@ -205,12 +280,7 @@ final class RestoreCommand extends StoreCommand {
         Restore.Result result;
         int exitCode;
         try (Device device = Restore.openEmpty(directory);
-                BackupProgress progress =
-                        new BackupProgress(
-                                err(),
-                                progress(Progress.Unit.BYTES).withLogLines(),
-                                ReadThrottle.UNLIMITED)) {
-            progress.setPasses(2); // one to copy, and one to index
+                BackupProgress progress = startProgress()) {
             progress.listSkippedIn(directory.resolve(BackupDirectoryLayout.SKIPPED_DELETIONS));
             FallbackRestore.Outcome outcome =
                     new FallbackRestore(backups, request, device, progress).run();
@@ -237,7 +307,9 @@ final class RestoreCommand extends StoreCommand {
                     seconds);
             out.flush();
         }
-        if (result.hasDeadlineRecords()) {
+        if (result.hasDeadlineRecords() && result.isPromotion()) {
+            DeadlineReport.printWithoutCount(out);
+        } else if (result.hasDeadlineRecords()) {
             DeadlineReport.print(directory, result.manifest().store(), out);
         }
         if (!isDrill && skipLaterDeletions) {

@@ -15,12 +15,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** The segment files of the backup that is being restored. */
-public final class BackupSegments {
+final class BackupSegments {
     private final BackupTarget source;
     private final BackupManifest backup;
     private final Map<SegmentCopy, String> corrupt;
+    private final boolean salvages;
     private final Map<SegmentCopy, StoredFile> files = new HashMap<>();
 
     /** The length of a file's log, and the space that the file takes. */
@@ -28,18 +30,34 @@ public final class BackupSegments {
         static final StoredFile MISSING = new StoredFile(-1, 0, /* isCompressed= */ false);
     }
 
-    /** Examines all files, and adds the missing and truncated files to {@code corrupt}. */
-    public BackupSegments(
+    /**
+     * Examines the files of all segments that are not prepared, and adds the missing and truncated
+     * files to {@code corrupt}.
+     *
+     * @param salvages true to accept unusable files
+     */
+    BackupSegments(
             BackupTarget source,
             BackupManifest backup,
             Map<SegmentCopy, String> corrupt,
+            boolean salvages,
+            PreparedSegments prepared,
             RestoreWorkers workers)
             throws IOException {
         this.source = source;
         this.backup = backup;
         this.corrupt = corrupt;
+        this.salvages = salvages;
         for (SegmentCopy copy : backup.segments()) {
-            if (copy.file().isEmpty()) {
+            Optional<PreparedSegment> local = prepared.recordOf(backup.idOf(copy));
+            if (local.isPresent()) {
+                files.put(
+                        copy,
+                        new StoredFile(
+                                copy.lengthBytes(),
+                                local.get().dataFile().lengthBytes(),
+                                local.get().isCompressed()));
+            } else if (copy.file().isEmpty()) {
                 markCorrupt(copy, copy.damages());
             } else {
                 workers.download(() -> examine(copy), file -> onExamined(copy, file));
@@ -85,11 +103,11 @@ public final class BackupSegments {
         return corrupt.containsKey(copy) || !copy.damages().isEmpty();
     }
 
-    /** Throws if any file is known to be unusable. */
-    public void requireUsable() throws DamagedTargetException {
+    /** Throws if any file is known to be unusable, unless the restore salvages such files. */
+    void requireUsable() throws DamagedTargetException {
         List<String> problems =
                 backup.segments().stream().filter(corrupt::containsKey).map(corrupt::get).toList();
-        if (!problems.isEmpty()) {
+        if (!salvages && !problems.isEmpty()) {
             throw new DamagedTargetException(
                     "backup %s is incomplete:\n  %s"
                             .formatted(backup.id(), String.join("\n  ", problems)));

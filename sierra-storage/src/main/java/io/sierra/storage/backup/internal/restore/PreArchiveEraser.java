@@ -106,9 +106,9 @@ public final class PreArchiveEraser implements ColdStorageMover.Eraser, Closeabl
                         /* sha256= */ "",
                         /* damages= */ List.of());
         hasErased |=
-                new SpooledErasures(spool, backup, BackupListener.NONE)
+                new SpooledErasures(spool, backup, SegmentPreview.NONE, BackupListener.NONE)
                         .applyTo(List.of(local), device);
-        return !new SpooledErasures(undecided, backup, BackupListener.NONE)
+        return !new SpooledErasures(undecided, backup, SegmentPreview.NONE, BackupListener.NONE)
                 .mayConcern(local, device);
     }
 

@@ -4,14 +4,10 @@ import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.BackupTarget;
-import io.sierra.storage.backup.internal.AsItWasMark;
 import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.backup.internal.targets.Sha256;
-import io.sierra.storage.bucket.OfflineBucket;
-import io.sierra.storage.bucket.internal.UnstartedOwnerMark;
 import io.sierra.storage.erase.SegmentEraser;
 import io.sierra.storage.internal.BulkWriteRule;
-import io.sierra.storage.internal.CloneId;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -25,28 +21,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The directory of a restore, which keeps the verified segments of a failed run for the next. */
+/** The directory of a restore, which keeps the verified segments of an earlier run or a standby. */
 public record RestoreDirectory(Device device) {
     private static final String MARKER = BackupDirectoryLayout.UNFINISHED_RESTORE;
 
     /** Files that a lock attempt leaves in an otherwise empty directory. */
     private static final Set<String> IGNORED_FILES = Set.of("LOCK");
-
-    private static final List<String> OWN_PREFIXES =
-            List.of(
-                    "buckets",
-                    "unfinished-meta",
-                    "meta.json.tmp",
-                    "clock.txt",
-                    CloneId.STORE_PATH,
-                    "cut-",
-                    "drill",
-                    AsItWasMark.PATH,
-                    UnstartedOwnerMark.FIRST_START,
-                    "ends-early-",
-                    "history-id",
-                    TombstoneSpool.PATH,
-                    BackupDirectoryLayout.SKIPPED_DELETIONS);
 
     /** Opens and locks a directory that is empty, or holds an unfinished restore. */
     public static Device open(Path directory) throws IOException {
@@ -74,36 +54,52 @@ public record RestoreDirectory(Device device) {
      * Deletes what an earlier run wrote, except for intact segments of the backup, which it
      * returns.
      */
-    public Set<SegmentCopy> keepSegmentsOf(
-            BackupManifest backup, RestoreSettings settings, RestoreWorkers workers)
+    Set<SegmentCopy> keepSegmentsOf(
+            BackupManifest backup,
+            PreparedSegments prepared,
+            RestoreSettings settings,
+            RestoreWorkers workers)
             throws IOException {
         Set<SegmentCopy> kept = new HashSet<>();
         Set<String> keptPaths = new HashSet<>();
+        Set<String> untouchedPaths = new HashSet<>();
+        boolean hasUnpreparedSealed = false;
         for (int id = 0; id < backup.store().bucketCount(); id++) {
             // These directories identify the owner of the files in cold storage.
             keptPaths.add(SegmentId.bucketDirectory(id));
+            untouchedPaths.add(BackupDirectoryLayout.preparedDirectory(id));
             List<SegmentCopy> copies = backup.segmentsOf(id);
             for (SegmentCopy copy : copies) {
-                String path = backup.idOf(copy).dataFile();
+                SegmentId segment = backup.idOf(copy);
+                if (prepared.contains(segment)) {
+                    kept.add(copy);
+                    keptPaths.add(segment.dataFile());
+                    untouchedPaths.add(segment.directory());
+                    continue;
+                }
+                boolean isOpen = copy.equals(copies.getLast());
+                hasUnpreparedSealed |= !isOpen;
                 // The open segment must be local and uncompressed.
-                RestoreSettings allowed =
-                        copy.equals(copies.getLast()) ? RestoreSettings.DEFAULT : settings;
-                if (device.exists(path)) {
+                RestoreSettings allowed = isOpen ? RestoreSettings.DEFAULT : settings;
+                if (device.exists(segment.dataFile()) && !prepared.isCorrupt(segment)) {
                     workers.download(
-                            () -> isReusable(path, copy, allowed),
+                            () ->
+                                    prepared.hasReusableData(segment)
+                                            || isReusable(segment.dataFile(), copy, allowed),
                             isReusable -> {
                                 if (isReusable) {
                                     kept.add(copy);
-                                    keptPaths.add(path);
+                                    keptPaths.add(segment.dataFile());
                                 }
                             });
                 }
             }
         }
         workers.awaitAll();
-        deleteExcept(keptPaths);
-        if (settings.compresses() || settings.mayArchive()) {
-            freeWorkingSpace(backup, kept);
+        prepared.forgetOthers();
+        new RestoreCleanup(device, keptPaths, untouchedPaths).run();
+        if (hasUnpreparedSealed && (settings.compresses() || settings.mayArchive())) {
+            freeWorkingSpace(backup, kept, prepared);
         }
         return kept;
     }
@@ -111,10 +107,13 @@ public record RestoreDirectory(Device device) {
     /**
      * Gives up the newest local segments if an earlier run has left no space to compress or index.
      */
-    private void freeWorkingSpace(BackupManifest backup, Set<SegmentCopy> kept) throws IOException {
+    private void freeWorkingSpace(
+            BackupManifest backup, Set<SegmentCopy> kept, PreparedSegments prepared)
+            throws IOException {
         BulkWriteRule rule = BulkWriteRule.of(device, backup.store().segmentSizeBytes());
         for (SegmentCopy copy :
                 kept.stream()
+                        .filter(each -> !prepared.contains(backup.idOf(each)))
                         .sorted(
                                 Comparator.comparing(
                                         backup::idOf, SegmentPipeline.OLDEST_FIRST.reversed()))
@@ -180,65 +179,13 @@ public record RestoreDirectory(Device device) {
     public void clear(IOException cause) {
         try {
             if (device.exists(MARKER) && !device.exists(MetaFile.PATH)) {
-                deleteExcept(Set.of());
+                new RestoreCleanup(device, Set.of(), Set.of()).run();
                 device.delete(MARKER);
                 device.syncDirectory("");
             }
         } catch (IOException e) {
             cause.addSuppressed(e);
         }
-    }
-
-    private void deleteColdFilesExcept(Set<String> kept) throws IOException {
-        for (int id = 0; device.exists(SegmentId.bucketDirectory(id)); id++) {
-            for (String name : device.list(SegmentId.segmentsDirectory(id))) {
-                int number = SegmentId.numberOf(name);
-                if (number >= 0) {
-                    SegmentId segment =
-                            new SegmentId(id, number, 0); // paths do not depend on the salt
-                    OfflineBucket.deleteColdFiles(
-                            device, segment, kept.contains(segment.dataFile()));
-                }
-            }
-        }
-    }
-
-    private void deleteExcept(Set<String> kept) throws IOException {
-        deleteColdFilesExcept(kept);
-        for (String name : device.list("")) {
-            if (OWN_PREFIXES.stream().anyMatch(name::startsWith)) {
-                var _ = delete(name, kept);
-            }
-        }
-        device.syncDirectory("");
-    }
-
-    /** Deletes a file or a tree, and returns false if the tree has a kept segment or directory. */
-    private boolean delete(String path, Set<String> kept) throws IOException {
-        if (kept.contains(path)) {
-            if (!path.endsWith(".evts")) {
-                var _ = deleteChildren(path, kept);
-            }
-            return false;
-        }
-        try {
-            device.delete(path);
-        } catch (IOException _) { // a directory that is not empty
-            if (!deleteChildren(path, kept)) {
-                return false;
-            }
-            device.delete(path);
-        }
-        return true;
-    }
-
-    private boolean deleteChildren(String directory, Set<String> kept) throws IOException {
-        boolean isEmpty = true;
-        for (String name : device.list(directory)) {
-            isEmpty &= delete(directory + "/" + name, kept);
-        }
-        device.syncDirectory(directory);
-        return isEmpty;
     }
 
     /** Replaces a restored segment with the eraser's output. */

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Checks whether a backup can fit on the disk, and names the remedies if the disk is too small. */
-public final class RestoreSpace {
+final class RestoreSpace {
     private final Device device;
     private final RestoreSettings settings;
     private final ColdStorageMover cold;
@@ -26,7 +26,7 @@ public final class RestoreSpace {
     private long uncertainBytes;
 
     /** Measures the segments that an earlier run has not left. */
-    public RestoreSpace(
+    RestoreSpace(
             Device device,
             RestoreSettings settings,
             ColdStorageMover cold,
@@ -46,19 +46,19 @@ public final class RestoreSpace {
         }
     }
 
-    public long dataBytes() {
+    long dataBytes() {
         return dataBytes;
     }
 
     /** Adds deltas, which {@code mayShrink} if they delete events or only some of them apply. */
-    public void addDeltas(long lengthBytes, boolean mayShrink) {
+    void addDeltas(long lengthBytes, boolean mayShrink) {
         uncertainBytes += mayShrink ? lengthBytes : 0;
         dataBytes += lengthBytes;
         plainBytes += lengthBytes;
     }
 
     /** Throws if the data cannot fit, however well the data compresses. */
-    public void requireFit() throws IOException {
+    void requireFit() throws IOException {
         long missingBytes =
                 dataBytes - (settings.compresses() ? plainBytes : uncertainBytes) - usableBytes;
         if (missingBytes > 0 && missingBytes > cold.usableBytes()) {
@@ -67,7 +67,7 @@ public final class RestoreSpace {
     }
 
     /** Adds the sizes and the remedies to a failure that a full disk has caused. */
-    public IOException explain(IOException failure) {
+    IOException explain(IOException failure) {
         return BackupTarget.meansFull(failure.getMessage()) && !InodeShortage.isCauseOf(failure)
                 ? new IOException(failure.getMessage() + "\n" + shortage(), failure)
                 : failure;

@@ -1,6 +1,6 @@
 package io.sierra.storage.backup.internal.restore;
 
-import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.backup.BackupListener;
 import io.sierra.storage.backup.BackupManifest;
@@ -8,13 +8,7 @@ import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.SegmentCopier;
 import io.sierra.storage.bucket.OfflineBucket;
 import io.sierra.storage.internal.BulkWriteRule;
-import io.sierra.storage.internal.RedirectedDevice;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.segment.FrameEncoder;
-import io.sierra.storage.segment.FrameReader;
-import io.sierra.storage.segment.FrameSearch;
-import io.sierra.storage.segment.FrameWalk;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -31,8 +25,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -52,11 +44,10 @@ public final class SegmentPipeline implements AutoCloseable {
     public static final Comparator<SegmentId> OLDEST_FIRST =
             Comparator.comparingInt(SegmentId::segmentNumber).thenComparingInt(SegmentId::bucketId);
 
-    private static final Pattern DATA_FILE =
-            Pattern.compile("buckets/(\\d+)/segments/(\\d+)/data\\.evts");
-
     private final Device device;
+    private final BackupSegments backup;
     private final MetaFile store;
+    private final PreparedSegments prepared;
     private final RestoreSettings settings;
     private final RestoreWorkers workers;
     private final ColdStorageMover cold;
@@ -64,6 +55,9 @@ public final class SegmentPipeline implements AutoCloseable {
     private final BulkWriteRule rule;
     private final List<OfflineBucket> buckets = new ArrayList<>();
     private final Queue<SegmentCopier> idleCopiers = new ConcurrentLinkedQueue<>();
+
+    /** The segments of the backup that need no download. */
+    private final Set<SegmentCopy> kept;
 
     /** The intact segments in the directory. */
     private final Set<SegmentId> present = new HashSet<>();
@@ -82,16 +76,28 @@ public final class SegmentPipeline implements AutoCloseable {
     private String compressionProblem = "";
     private boolean hasOpenDeadlineRecords;
 
-    public SegmentPipeline(
+    private IndexObserver observer = (_, _) -> {};
+
+    /** Sees each segment that is indexed and compressed, but has not moved. Runs on a worker. */
+    interface IndexObserver {
+        void onIndexed(SegmentId segment, OfflineBucket bucket) throws IOException;
+    }
+
+    SegmentPipeline(
             Device device,
-            MetaFile store,
+            BackupSegments backup,
+            Set<SegmentCopy> kept,
+            PreparedSegments prepared,
             RestoreSettings settings,
             RestoreWorkers workers,
             ColdStorageMover cold,
             BackupListener listener)
             throws IOException {
         this.device = device;
-        this.store = store;
+        this.backup = backup;
+        this.kept = kept;
+        this.store = backup.manifest().store();
+        this.prepared = prepared;
         this.settings = settings;
         this.workers = workers;
         this.cold = cold;
@@ -99,8 +105,13 @@ public final class SegmentPipeline implements AutoCloseable {
         this.rule = BulkWriteRule.of(device, store.segmentSizeBytes());
     }
 
-    /** Restores the segments of a backup, of which the {@code kept} segments need no download. */
-    public void copy(BackupSegments backup, Set<SegmentCopy> kept) throws IOException {
+    /** Call before {@link #copy}. */
+    void afterIndexing(IndexObserver newObserver) {
+        observer = newObserver;
+    }
+
+    /** Restores the segments of the backup, and returns the number of downloads. */
+    public int copy() throws IOException {
         BackupManifest manifest = backup.manifest();
         for (int id = 0; id < store.bucketCount(); id++) {
             buckets.add(new OfflineBucket(device, store, id, manifest.segmentsOf(id).size()));
@@ -115,33 +126,40 @@ public final class SegmentPipeline implements AutoCloseable {
             while (workers.isSaturated()) {
                 awaitTask();
             }
-            if (kept.contains(copy)) {
+            Optional<PreparedSegment> ready = prepared.recordOf(manifest.idOf(copy));
+            if (ready.isPresent()) {
+                present.add(manifest.idOf(copy));
+                offerToColdStorage(manifest.idOf(copy), ready.get().hasUsers());
+                indexedBytes += copy.lengthBytes();
+            } else if (kept.contains(copy)) {
                 awaitSpace(0); // for the index
-                onCopied(backup, copy);
+                onCopied(copy);
             } else {
-                startDownload(backup, copy);
+                startDownload(copy);
             }
         }
         drain();
+        backup.requireUsable();
+        return oldestFirst.size() - kept.size();
     }
 
-    private void startDownload(BackupSegments backup, SegmentCopy copy) throws IOException {
+    private void startDownload(SegmentCopy copy) throws IOException {
         long lengthBytes = backup.fileOf(copy).storedBytes();
         awaitSpace(lengthBytes);
         reservedBytes += lengthBytes;
         workers.download(
-                () -> download(backup, copy),
+                () -> download(copy),
                 problems -> {
                     reservedBytes -= lengthBytes;
                     if (!problems.isEmpty()) {
                         backup.markCorrupt(copy, problems);
                     }
-                    onCopied(backup, copy);
+                    onCopied(copy);
                 });
     }
 
     /** Runs on a worker. */
-    private List<String> download(BackupSegments backup, SegmentCopy copy) throws IOException {
+    private List<String> download(SegmentCopy copy) throws IOException {
         SegmentCopier copier =
                 Objects.requireNonNullElseGet(
                         idleCopiers.poll(), () -> SegmentCopier.parallel(this::report));
@@ -156,7 +174,7 @@ public final class SegmentPipeline implements AutoCloseable {
         workers.post(() -> listener.read(lengthBytes));
     }
 
-    private void onCopied(BackupSegments backup, SegmentCopy copy) {
+    private void onCopied(SegmentCopy copy) {
         SegmentId segment = backup.manifest().idOf(copy);
         if (backup.isCorrupt(copy)) {
             corrupt.add(segment);
@@ -200,23 +218,29 @@ public final class SegmentPipeline implements AutoCloseable {
     private String indexAndCompress(SegmentId segment) throws IOException {
         OfflineBucket bucket = bucketOf(segment);
         bucket.index(segment.segmentNumber(), workers.indexHeapBytes());
-        return settings.compresses()
-                ? bucket.compress(segment.segmentNumber(), workers::isClosed)
-                : "";
+        String problem =
+                settings.compresses()
+                        ? bucket.compress(segment.segmentNumber(), workers::isClosed)
+                        : "";
+        observer.onIndexed(segment, bucket);
+        return problem;
     }
 
     private void onIndexed(SegmentId segment, String problem) {
         if (compressionProblem.isEmpty()) {
             compressionProblem = problem;
         }
-        OfflineBucket bucket = bucketOf(segment);
-        if (!bucket.hasUsers(segment.segmentNumber())) {
-            cold.offer(segment, bucket.archive());
-        }
+        offerToColdStorage(segment, bucketOf(segment).hasUsers(segment.segmentNumber()));
         Long lengthBytes = unreported.remove(segment);
         if (lengthBytes != null) {
             indexedBytes += lengthBytes;
             listener.read(lengthBytes);
+        }
+    }
+
+    private void offerToColdStorage(SegmentId segment, boolean hasUsers) {
+        if (!hasUsers) {
+            cold.offer(segment, bucketOf(segment).archive());
         }
     }
 
@@ -274,27 +298,44 @@ public final class SegmentPipeline implements AutoCloseable {
         }
     }
 
-    /** Returns a view of the directory that notices each segment which is renamed into place. */
+    /**
+     * Returns a view of the directory that notices each segment which is renamed into place, and
+     * that verifies a prepared segment before the first read.
+     */
     public Device rewritingDevice() {
-        return new RedirectedDevice(device, path -> path) {
-            @Override
-            public void rename(String from, String to) throws IOException {
-                Matcher name = DATA_FILE.matcher(to);
-                if (name.matches()) {
-                    replace(
-                            new SegmentId(
-                                    Integer.parseInt(name.group(1)),
-                                    Integer.parseInt(name.group(2)),
-                                    SegmentId.saltOf(store.storeId())),
-                            from);
-                } else {
-                    super.rename(from, to);
-                }
-            }
-        };
+        return new WatchedSegmentDevice(
+                device, SegmentId.saltOf(store.storeId()), this::replaceIfCorrupt, this::replace);
+    }
+
+    /** A replica's indexes omit the uncommitted entries, which an erasure must reach too. */
+    public SegmentPreview preview() {
+        return store.features().contains(Features.REPLICAS)
+                ? SegmentPreview.NONE
+                : new PreparedSegmentPreview(prepared, buckets);
+    }
+
+    /**
+     * An erasure would skip the corrupt frames, and leave their contents in the store. The download
+     * ends in {@link #replace}, which verifies the next segment in turn.
+     */
+    private void replaceIfCorrupt(SegmentId segment) throws IOException {
+        if (!prepared.failsFirstVerification(segment)) {
+            return;
+        }
+        listener.warning(prepared.corruptionOf(segment.dataFile()));
+        prepared.forget(segment);
+        SegmentCopy copy =
+                backup.manifest().segmentsOf(segment.bucketId()).get(segment.segmentNumber());
+        List<String> problems =
+                backup.download(copy, rewritingDevice(), new SegmentCopier(_ -> {}));
+        if (!problems.isEmpty()) {
+            throw new IOException(String.join("\n", problems) + "\nrun the restore again");
+        }
     }
 
     private void replace(SegmentId segment, String path) throws IOException {
+        replaceIfCorrupt(segment.next()); // the new indexes depend on its header
+        prepared.forget(segment);
         bucketOf(segment).replace(segment, path);
         cold.onChanged(segment, bucketOf(segment).archive());
         onWritten(segment);
@@ -311,8 +352,13 @@ public final class SegmentPipeline implements AutoCloseable {
         for (int id = 0; id < buckets.size(); id++) {
             List<SegmentCopy> copies = restored.segmentsOf(id);
             if (!copies.isEmpty()) {
+                OpenSegment open =
+                        new OpenSegment(device, restored.idOf(copies.getLast()), copies.getLast());
                 workers.compute(
-                        () -> finishOpenSegment(restored.idOf(copies.getLast()), copies.getLast()),
+                        () -> {
+                            open.pad();
+                            return open.hasDeadlineRecords();
+                        },
                         found -> hasOpenDeadlineRecords |= found);
             }
         }
@@ -329,8 +375,24 @@ public final class SegmentPipeline implements AutoCloseable {
         listener.read(Math.max(0, restored.lengthBytes() - indexedBytes));
         awaitSpace(0);
         completeMoves();
-        reportWarnings();
+        reportWarnings("the server");
         return offlineReasons;
+    }
+
+    /**
+     * Completes all steps for a standby, whose open segments stay as they are in the backup. Frees
+     * enough space that a promotion need not wait for cold storage.
+     */
+    void finishPreparation(long deltaBytes) throws IOException {
+        // The deltas extend a copy of each open segment, and may then start another segment.
+        awaitSpace(deltaBytes + 2L * store.bucketCount() * store.segmentSizeBytes());
+        completeMoves();
+        reportWarnings("a later run");
+    }
+
+    /** Describes the losses that indexing has found. */
+    List<String> losses() {
+        return buckets.stream().flatMap(bucket -> bucket.losses().stream()).distinct().toList();
     }
 
     /** Links or deletes every unlinked copy in cold storage, after the copy's grace period. */
@@ -346,44 +408,9 @@ public final class SegmentPipeline implements AutoCloseable {
         }
     }
 
-    /**
-     * Pads an open segment, which would look truncated if it ended exactly after an entry. Startup
-     * indexes this segment. Runs on a worker.
-     *
-     * @return true if the segment has a deadline record
-     */
-    private boolean finishOpenSegment(SegmentId segment, SegmentCopy copy) throws IOException {
-        if (copy.damages().isEmpty()) {
-            try (DeviceFile file = device.open(segment.dataFile())) {
-                file.setSize(copy.lengthBytes() + FrameEncoder.lengthOfEmpty());
-                file.sync();
-            }
-        }
-        try (FrameWalk frames =
-                FrameWalk.upTo(
-                        new FrameSearch(segment, device.openForReading(segment.dataFile())),
-                        copy.lengthBytes())) {
-            while (frames.nextValid()) {
-                if (hasDeadlineRecord(frames.frame())) {
-                    return true;
-                }
-            }
-        }
-        return false;
-    }
-
-    private static boolean hasDeadlineRecord(FrameReader frame) {
-        while (frame.kind().hasEvents() && frame.nextEvent()) {
-            if (!frame.isExpired() && Deadline.isRecordStream(frame.streamId())) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private void reportWarnings() throws IOException {
+    private void reportWarnings(String nextCompressor) throws IOException {
         if (!compressionProblem.isEmpty()) {
-            listener.warning(compressionProblem + "; the server will try again");
+            listener.warning(compressionProblem + "; " + nextCompressor + " will try again");
         }
         cold.warnIfShort(rule);
     }
@@ -391,6 +418,7 @@ public final class SegmentPipeline implements AutoCloseable {
     /** Returns true if the restored store may have pending deadlines. */
     public boolean hasDeadlineRecords() {
         return hasOpenDeadlineRecords
+                || prepared.hasDeadlineRecords()
                 || buckets.stream().anyMatch(OfflineBucket::hasDeadlineRecords);
     }
 

@@ -23,7 +23,10 @@ import java.util.concurrent.TimeUnit;
 
 /** Applies the erasures in a spool to the restored segments of a backup. */
 public record SpooledErasures(
-        TombstoneSpool spool, BackupManifest manifest, BackupListener listener) {
+        TombstoneSpool spool,
+        BackupManifest manifest,
+        SegmentPreview preview,
+        BackupListener listener) {
     /** Returns true if a segment has contents of any stream that an erasure names. */
     boolean mayConcern(SegmentCopy copy, Device device) throws IOException {
         SegmentId id = manifest.idOf(copy);
@@ -49,9 +52,12 @@ public record SpooledErasures(
         int count = 0;
         for (int shard = 0; shard < spool.erasureShards(); shard++) {
             ShardErasures erasures = erasuresIn(shard);
-            count += erasures.count;
+            count += erasures.all.size();
             for (SegmentCopy copy : segments) {
-                isChanged |= erasures.count > 0 && apply(erasures, copy, device, nowNanos);
+                isChanged |=
+                        !erasures.all.isEmpty()
+                                && preview.mayHoldStreamsOf(manifest.idOf(copy), erasures.all)
+                                && apply(erasures, copy, device, nowNanos);
             }
         }
         if (count > 0) {
@@ -68,13 +74,13 @@ public record SpooledErasures(
         private final Map<RestoredStream, List<Erasure>> widened = new HashMap<>();
 
         private final Set<StreamId> streams = new HashSet<>();
-        private int count;
+        private final List<Erasure> all = new ArrayList<>();
 
         void add(Tombstone tombstone) {
-            count++;
+            all.add(tombstone.erasure());
             streams.add(tombstone.erasure().streamId());
             if (tombstone.covered().equals(tombstone.erasure())) {
-                exact.add(tombstone.covered().withNumber(count));
+                exact.add(tombstone.covered().withNumber(all.size()));
             } else {
                 widened.computeIfAbsent(tombstone.stream(), _ -> new ArrayList<>(1))
                         .add(tombstone.covered());

@@ -1,0 +1,141 @@
+package io.sierra.storage.backup.internal.restore;
+
+import io.sierra.storage.MetaFile;
+import io.sierra.storage.backup.BackupListener;
+import io.sierra.storage.backup.BackupManifest;
+import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.backup.BackupTarget;
+import io.sierra.storage.backup.RecoveryPoints;
+import io.sierra.storage.backup.internal.targets.BackupId;
+import io.sierra.storage.internal.CloneId;
+import io.sierra.storage.io.Device;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The first part of a restore, and nearly all of a standby's preparation: makes a directory hold
+ * the verified and indexed segments of one backup, and nothing else.
+ */
+public final class BaseCopy implements AutoCloseable {
+    private final BackupTarget source;
+    private final BackupManifest manifest;
+    private final Device device;
+    private final RestoreSettings settings;
+    private final BackupListener listener;
+    private final PreparedSegments prepared;
+    private final RestoreWorkers workers;
+
+    /** The steps that copy the segments, and that continue with the result. */
+    public interface Steps<T> {
+        T run(SegmentPipeline segments, ColdStorageMover cold) throws IOException;
+    }
+
+    public BaseCopy(
+            BackupTarget source,
+            BackupManifest manifest,
+            Device device,
+            RestoreSettings settings,
+            BackupListener listener)
+            throws IOException {
+        if (device.exists(MetaFile.PATH)) {
+            throw new IOException(
+                    device.describe("") + " already holds a store: specify an empty directory");
+        }
+        this.source = source;
+        this.manifest = manifest;
+        this.device = device;
+        this.settings = settings;
+        this.listener = listener;
+        this.prepared = new PreparedSegments(device, manifest, settings);
+        this.workers = new RestoreWorkers(source);
+    }
+
+    /** Returns true if a restore up to this time applies deltas to a backup. */
+    public static boolean hasDeltas(BackupManifest backup, long untilMillis) {
+        return BackupId.isBase(backup.id()) && BackupId.millisOf(backup.id()) < untilMillis;
+    }
+
+    public PreparedSegments prepared() {
+        return prepared;
+    }
+
+    /** Verifies the prepared segments that are due, so that {@link #run} replaces corrupt files. */
+    void scrub(long nowMillis) throws IOException {
+        prepared.scrub(nowMillis, workers, listener);
+    }
+
+    /**
+     * Deletes what the backup lacks, checks that the rest fits, and runs the steps. Call at most
+     * once.
+     *
+     * @param untilMillis the time up to which the deltas need space too
+     * @param corrupt the unusable segments with the reasons, to which this call adds
+     * @param salvages true to accept unusable segments
+     * @param erasures runs before a segment moves to cold storage
+     */
+    public <T> T run(
+            long untilMillis,
+            Map<SegmentCopy, String> corrupt,
+            boolean salvages,
+            ColdStorageMover.Eraser erasures,
+            Steps<T> steps)
+            throws IOException {
+        prepared.verifySuccessors(workers, listener);
+        BackupSegments backup =
+                new BackupSegments(source, manifest, corrupt, salvages, prepared, workers);
+        backup.requireUsable();
+
+        CloneId cloneId = CloneId.ofTarget(source.device());
+        ColdStorageMover cold =
+                new ColdStorageMover(
+                        device, manifest.storeId(), cloneId, settings, erasures, listener);
+        if (device.exists("buckets") && !settings.mayArchive() && device.totalBytes() > 0) {
+            // A rerun that lacks the settings must not delete the work of the earlier run.
+            new RestoreSpace(device, settings, cold, backup, Set.of(), device.totalBytes())
+                    .requireFit();
+        }
+        RestoreDirectory directory = new RestoreDirectory(device);
+        Set<SegmentCopy> kept = directory.keepSegmentsOf(manifest, prepared, settings, workers);
+        RestoreSpace space =
+                new RestoreSpace(device, settings, cold, backup, kept, device.usableBytes());
+        plan(space, untilMillis);
+        if (!kept.isEmpty() && !prepared.isStandby()) {
+            listener.warning(
+                    "reusing %,d verified segments of an earlier attempt".formatted(kept.size()));
+        }
+        directory.begin(manifest.store().bucketCount());
+        cloneId.writeToStore(device);
+        try (SegmentPipeline segments =
+                new SegmentPipeline(
+                        device, backup, kept, prepared, settings, workers, cold, listener)) {
+            return steps.run(segments, cold);
+        } catch (IOException e) {
+            throw space.explain(e);
+        }
+    }
+
+    private void plan(RestoreSpace space, long untilMillis) throws IOException {
+        RecoveryPoints points = new RecoveryPoints(source);
+        long deltaBytes = hasDeltas(manifest, untilMillis) ? points.bytesAfter(manifest) : 0;
+        long unindexedBytes =
+                manifest.segments().stream()
+                        .filter(copy -> !prepared.contains(manifest.idOf(copy)))
+                        .mapToLong(SegmentCopy::lengthBytes)
+                        .sum();
+        // All data is copied, and then read for the indexes.
+        listener.planned(space.dataBytes() + unindexedBytes + 2 * deltaBytes);
+        if (deltaBytes > 0) {
+            space.addDeltas(
+                    deltaBytes,
+                    /* mayShrink= */ untilMillis < Long.MAX_VALUE
+                            || points.mayDeleteAfter(manifest));
+        }
+        space.requireFit();
+    }
+
+    @Override
+    public void close() {
+        workers.close();
+    }
+}

@@ -1,0 +1,302 @@
+package io.sierra.storage.backup.internal.restore;
+
+import io.sierra.storage.backup.BackupListener;
+import io.sierra.storage.backup.BackupManifest;
+import io.sierra.storage.backup.BackupManifest.SegmentCopy;
+import io.sierra.storage.backup.internal.BackupDirectoryLayout;
+import io.sierra.storage.bucket.BucketArchive;
+import io.sierra.storage.bucket.ColdFileListing;
+import io.sierra.storage.bucket.SegmentCompressor;
+import io.sierra.storage.index.IndexFiles;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.stream.Collectors;
+
+/**
+ * Decides which segments of a backup a standby has <i>prepared</i>. A restore does not download,
+ * hash or index a prepared segment. Any other directory has no such segments. Not thread-safe.
+ */
+public final class PreparedSegments {
+    private final Device device;
+    private final PreparationRecords records;
+    private final boolean isStandby;
+    private final Map<SegmentId, PreparedSegment> prepared = new HashMap<>();
+
+    /** The segments that need new indexes or compression, but whose data may be reusable. */
+    private final Map<SegmentId, PreparedSegment> outdated = new HashMap<>();
+
+    /** The segments that the scrub has rejected. The page cache may still hold intact copies. */
+    private final Set<SegmentId> corrupt = new HashSet<>();
+
+    /** The prepared segments whose data this process has verified. */
+    private final Set<SegmentId> verified = new HashSet<>();
+
+    private boolean hasCompressed;
+    private boolean hasDeadlineRecords;
+
+    /** Compares the records and the lengths of their files with a backup. Reads no segment. */
+    PreparedSegments(Device device, BackupManifest backup, RestoreSettings settings)
+            throws IOException {
+        this.device = device;
+        this.records = new PreparationRecords(device);
+        this.isStandby = BackupDirectoryLayout.isStandby(device);
+        ColdFileListing cold = new ColdFileListing(device);
+        for (int id = 0; isStandby && id < backup.store().bucketCount(); id++) {
+            List<SegmentCopy> copies = backup.segmentsOf(id);
+            for (int i = 0; i + 1 < copies.size(); i++) {
+                SegmentId segment = backup.idOf(copies.get(i));
+                Optional<PreparedSegment> found = records.read(segment);
+                if (found.isPresent()
+                        && found.get().sha256().equals(copies.get(i).sha256())
+                        && isReachable(segment, settings, cold)) {
+                    add(segment, found.get(), copies.get(i + 1));
+                }
+            }
+        }
+    }
+
+    private boolean isReachable(SegmentId segment, RestoreSettings settings, ColdFileListing cold)
+            throws IOException {
+        Optional<String> link = device.linkTarget(segment.dataFile());
+        return link.isEmpty() || (settings.archivesTo(link.get()) && cold.contains(link.get()));
+    }
+
+    private void add(SegmentId segment, PreparedSegment found, SegmentCopy next)
+            throws IOException {
+        boolean isCurrent =
+                found.nextSha256().equals(next.sha256())
+                        && found.indexVersion() == IndexFiles.formatVersion()
+                        && hasExactly(segment, found.files());
+        (isCurrent ? prepared : outdated).put(segment, found);
+        hasCompressed |= found.isCompressed();
+        hasDeadlineRecords |= found.hasDeadlineRecords();
+    }
+
+    /**
+     * Returns true if a segment's directory has files of these names and lengths, and no others.
+     */
+    private boolean hasExactly(SegmentId segment, Map<String, FileChecksum> files)
+            throws IOException {
+        if (!files.keySet().equals(Set.copyOf(device.list(segment.directory())))) {
+            return false;
+        }
+        for (Map.Entry<String, FileChecksum> file : files.entrySet()) {
+            String path = segment.directory() + "/" + file.getKey();
+            Optional<String> link = device.linkTarget(path);
+            long length =
+                    link.isPresent()
+                            ? BucketArchive.lengthBytesIn(link.get())
+                            : device.storedLengthOf(path);
+            if (length != file.getValue().lengthBytes()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Returns true if the directory was a standby when the restore began. */
+    public boolean isStandby() {
+        return isStandby;
+    }
+
+    /** Returns true if the restore may keep a compressed segment, whatever its settings. */
+    public boolean hasCompressed() {
+        return hasCompressed;
+    }
+
+    boolean hasDeadlineRecords() {
+        return hasDeadlineRecords;
+    }
+
+    Set<SegmentId> segments() {
+        return prepared.keySet();
+    }
+
+    boolean contains(SegmentId segment) {
+        return prepared.containsKey(segment);
+    }
+
+    Optional<PreparedSegment> recordOf(SegmentId segment) {
+        return Optional.ofNullable(prepared.get(segment));
+    }
+
+    boolean isCorrupt(SegmentId segment) {
+        return corrupt.contains(segment);
+    }
+
+    /**
+     * Returns true if an outdated record proves that a file has the backup's data. A packed segment
+     * that was compressed has no other proof. Any thread, while the caller waits.
+     */
+    boolean hasReusableData(SegmentId segment) throws IOException {
+        PreparedSegment found = outdated.get(segment);
+        return found != null && isIntact(segment.dataFile(), found.dataFile());
+    }
+
+    /** Verifies a prepared segment's data, unless this process already has. True means corrupt. */
+    boolean failsFirstVerification(SegmentId segment) throws IOException {
+        PreparedSegment found = prepared.get(segment);
+        return found != null
+                && verified.add(segment)
+                && !isIntact(segment.dataFile(), found.dataFile());
+    }
+
+    /** Reads from the disk instead of the page cache, if possible. */
+    private boolean isIntact(String path, FileChecksum expected) throws UnreachableException {
+        try {
+            return FileChecksum.of(device.openUncachedForReading(path)).equals(expected);
+        } catch (UnreachableException e) {
+            throw e;
+        } catch (IOException _) {
+            return false; // the target has another copy
+        }
+    }
+
+    /** Verifies all files of the segments that are due, and rejects the corrupt segments. */
+    void scrub(long nowMillis, RestoreWorkers workers, BackupListener listener) throws IOException {
+        List<SegmentId> due = select((_, found) -> found.isScrubDue(nowMillis));
+        verify(
+                due,
+                workers,
+                listener,
+                (segment, found) -> records.update(segment, found.verifiedAt(nowMillis)));
+    }
+
+    /**
+     * Verifies each prepared segment whose predecessor needs indexes. A corrupt header would make
+     * that predecessor seem to have lost its end.
+     */
+    void verifySuccessors(RestoreWorkers workers, BackupListener listener) throws IOException {
+        List<SegmentId> successors;
+        do {
+            successors =
+                    select((segment, _) ->
+                            segment.segmentNumber() > 0
+                                    && !contains(previous(segment))
+                                    && !verified.contains(segment));
+            verify(successors, workers, listener, (_, _) -> {});
+        } while (!successors.isEmpty());
+    }
+
+    private static SegmentId previous(SegmentId segment) {
+        return new SegmentId(segment.bucketId(), segment.segmentNumber() - 1, segment.storeSalt());
+    }
+
+    private List<SegmentId> select(BiPredicate<SegmentId, PreparedSegment> isWanted) {
+        return prepared.entrySet().stream()
+                .filter(each -> isWanted.test(each.getKey(), each.getValue()))
+                .map(Map.Entry::getKey)
+                .sorted(SegmentPipeline.OLDEST_FIRST)
+                .toList();
+    }
+
+    /** Runs on a worker. */
+    private interface IntactAction {
+        void run(SegmentId segment, PreparedSegment found) throws IOException;
+    }
+
+    private void verify(
+            List<SegmentId> segments,
+            RestoreWorkers workers,
+            BackupListener listener,
+            IntactAction onIntact)
+            throws IOException {
+        for (SegmentId segment : segments) {
+            PreparedSegment found = Objects.requireNonNull(prepared.get(segment));
+            verified.add(segment);
+            workers.download(
+                    () -> {
+                        Optional<String> path = corruptFileOf(segment, found);
+                        if (path.isEmpty()) {
+                            onIntact.run(segment, found);
+                        } else {
+                            records.delete(segment); // the run may fail before its cleanup
+                        }
+                        return path;
+                    },
+                    path -> path.ifPresent(file -> reject(segment, file, listener)));
+        }
+        workers.awaitAll();
+    }
+
+    private Optional<String> corruptFileOf(SegmentId segment, PreparedSegment found)
+            throws IOException {
+        for (Map.Entry<String, FileChecksum> file : found.files().entrySet()) {
+            String path = segment.directory() + "/" + file.getKey();
+            if (!isIntact(path, file.getValue())) {
+                return Optional.of(path);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private void reject(SegmentId segment, String path, BackupListener listener) {
+        prepared.remove(segment);
+        corrupt.add(segment);
+        listener.warning(corruptionOf(path));
+    }
+
+    String corruptionOf(String path) {
+        return "%s is corrupt, so its segment is downloaded again: check the disk"
+                .formatted(device.describe(path));
+    }
+
+    /** Makes the local segments that were prepared without compression pass the pipeline again. */
+    void requireCompression() throws IOException {
+        for (Map.Entry<SegmentId, PreparedSegment> each : Map.copyOf(prepared).entrySet()) {
+            SegmentId segment = each.getKey();
+            PreparedSegment found = each.getValue();
+            if (!found.isCompressed()
+                    && !found.files().containsKey(SegmentCompressor.INCOMPRESSIBLE)
+                    && device.linkTarget(segment.dataFile()).isEmpty()) {
+                prepared.remove(segment);
+                outdated.put(segment, found);
+            }
+        }
+    }
+
+    /** Deletes a segment's record. Call before the segment changes. */
+    void forget(SegmentId segment) throws IOException {
+        if (prepared.remove(segment) != null) {
+            records.delete(segment);
+        }
+    }
+
+    /**
+     * Deletes a segment's record, and throws if its data is corrupt. Call before an erasure that
+     * cannot download the segment again.
+     */
+    public void verifyAndForget(SegmentId segment) throws IOException {
+        boolean isCorrupt = failsFirstVerification(segment);
+        forget(segment);
+        if (isCorrupt) {
+            throw new IOException(
+                    "%s is corrupt: check the disk, and run the restore again to download the segment"
+                            .formatted(device.describe(segment.dataFile())));
+        }
+    }
+
+    /** Deletes the records of all segments that are not prepared. */
+    void forgetOthers() throws IOException {
+        records.deleteExcept(
+                segments().stream().map(PreparationRecords::pathOf).collect(Collectors.toSet()));
+    }
+
+    /** Deletes all records. Call before a store opens the directory. */
+    public void forgetAll() throws IOException {
+        prepared.clear();
+        if (isStandby) {
+            records.deleteAll();
+        }
+    }
+}
