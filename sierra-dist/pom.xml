@@ -190,6 +190,16 @@
                 </data>
                 <data>
                   <type>file</type>
+                  <src>${project.basedir}/../deploy/systemd/sierradb-standby.service</src>
+                  <dst>/usr/lib/systemd/system/sierradb-standby.service</dst>
+                </data>
+                <data>
+                  <type>file</type>
+                  <src>${project.basedir}/../deploy/systemd/sierradb-standby.timer</src>
+                  <dst>/usr/lib/systemd/system/sierradb-standby.timer</dst>
+                </data>
+                <data>
+                  <type>file</type>
                   <src>${project.basedir}/src/debian/sierra.toml</src>
                   <dst>/etc/sierradb/sierra.toml</dst>
                   <conffile>true</conffile>

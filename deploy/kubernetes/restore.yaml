@@ -24,6 +24,7 @@ spec:
     runAsUser: 999
     runAsGroup: 999
     fsGroup: 999
+    fsGroupChangePolicy: OnRootMismatch
     seccompProfile: {type: RuntimeDefault}
   containers:
     - name: restore

@@ -136,6 +136,41 @@ tests:
               summary: "The last successful backup is 1d 3h 0m 0s old"
               description: "Backups are not running, are failing, or have found corruption. Run `sierradb backup` manually and check its output."
 
+  - name: a standby fails, loses its machine, or has never succeeded
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_standby_last_success_timestamp_seconds{instance="healthy"}', values: "0+60x130"}
+      - {series: 'sierradb_standby_last_success_timestamp_seconds{instance="failing"}', values: "0+60x60 3600x70"}
+      - {series: 'sierradb_standby_last_success_timestamp_seconds{instance="down"}', values: "0+60x60 stale"}
+      - {series: 'kube_cronjob_created{instance="healthy-job", cronjob="sierradb-standby"}', values: "0x130"}
+      - {series: 'kube_cronjob_status_last_successful_time{instance="healthy-job", cronjob="sierradb-standby"}', values: "0+60x130"}
+      - {series: 'kube_cronjob_created{instance="new-job", cronjob="sierradb-standby"}', values: "3600x130"}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertstate="firing", alertname="SierraDBStandbyOld"})
+        eval_time: 110m
+        exp_samples: []
+      - expr: count by (instance) (ALERTS{alertstate="firing", alertname="SierraDBStandbyOld"})
+        eval_time: 130m
+        exp_samples:
+          - {labels: '{instance="failing"}', value: 1}
+          - {labels: '{instance="down"}', value: 1}
+          - {labels: '{instance="new-job"}', value: 1}
+
+  - name: a standby follows a target that receives no backups
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_standby_last_success_timestamp_seconds{instance="a"}', values: "0+60x60"}
+      - {series: 'sierradb_standby_recovery_point_timestamp_seconds{instance="a"}', values: "-91800x60"}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: SierraDBStandbyRecoveryPointOld}
+      - eval_time: 1h
+        alertname: SierraDBStandbyRecoveryPointOld
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: "The newest recovery point in the target of the standby on a is 1d 2h 30m 0s old"
+              description: "Unless the store is idle, its backup has stopped or writes to another target."
+
   - name: a continuous backup stops
     interval: 1m
     input_series:

@@ -260,6 +260,24 @@ groups:
           summary: "No node has recorded a backup"
           description: "Schedule backups. See docs/operate/backup.md."
 
+      # The rule remembers a standby for seven days, in case its machine is down. The second half covers the CronJob.
+      - alert: SierraDBStandbyOld
+        expr: >-
+          time() - last_over_time(sierradb_standby_last_success_timestamp_seconds[7d]) > 3600
+          or
+          time() - (kube_cronjob_status_last_successful_time{cronjob="sierradb-standby"} or kube_cronjob_created{cronjob="sierradb-standby"}) > 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "A standby has not been updated for over an hour"
+          description: "A promotion would take longer, and erased data stays in the standby. Check the output of `sierradb restore --prepare`."
+
+      - alert: SierraDBStandbyRecoveryPointOld
+        expr: sierradb_standby_last_success_timestamp_seconds - sierradb_standby_recovery_point_timestamp_seconds > 26 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "The newest recovery point in the target of the standby on {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
+          description: "Unless the store is idle, its backup has stopped or writes to another target."
+
       - alert: SierraDBErasuresLate
         expr: sierradb_erasures_waiting and sierradb_erasures_oldest_age_seconds > sierradb_erase_delay_seconds + 3600
         for: 15m

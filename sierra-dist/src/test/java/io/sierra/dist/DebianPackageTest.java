@@ -163,6 +163,15 @@ class DebianPackageTest {
                 .contains("deb-systemd-invoke start sierradb-backup.service");
     }
 
+    @Test
+    void upgrade_pausesTheStandby() throws Exception {
+        assertThat(run("prerm", "upgrade"))
+                .contains(
+                        "deb-systemd-invoke stop sierradb-standby.timer sierradb-standby.service");
+        assertThat(run("postinst", "configure"))
+                .contains("deb-systemd-invoke start sierradb-standby.timer");
+    }
+
     /** Runs a maintainer script against fake system commands, and returns the recorded calls. */
     private List<String> run(String... script) throws Exception {
         Files.createDirectories(system.resolve("run/systemd/system"));
