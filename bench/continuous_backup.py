@@ -13,6 +13,7 @@ from contextlib import contextmanager
 from datetime import datetime
 from pathlib import Path
 
+import standby
 from local_cluster import LocalCluster, wait_until
 from scale_out import absolute, append, report
 from stores import HOST, ROOT, STREAMS, extract, run
@@ -139,6 +140,7 @@ SECTIONS: dict[str, Callable[[argparse.Namespace], None]] = {
     "one-node": lambda options: latency(options, 1),
     "three-nodes": lambda options: latency(options, 3),
     "restore": restore,
+    "standby": standby.measure,
 }
 
 
@@ -153,8 +155,10 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=25, help="length of each latency measurement")
     parser.add_argument("--events", type=int, default=10_000_000, help="events to restore")
     parser.add_argument("--deltas", type=int, default=10_000, help="deltas to restore")
+    parser.add_argument("--standby-events", type=int, default=20_000_000, help="events of the larger standby")
+    parser.add_argument("--s3-target", help="an empty s3://BUCKET/PREFIX for the standby section; default: a directory")
     options = parser.parse_args()
-    if not LOAD_JAR.exists():
+    if not LOAD_JAR.exists() and options.only != ["standby"]:
         run(ROOT / "mvnw", "-q", "-f", ROOT / "pom.xml", "-Dquick", "-pl", "sierra-bench", "-am", "package")
     for name in options.only or SECTIONS:
         SECTIONS[name](options)

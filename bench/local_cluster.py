@@ -50,6 +50,10 @@ class LocalCluster:
 
     def start(self, indexes: Iterable[int], count: int) -> None:
         """Starts nodes of a cluster of `count` nodes at once, and returns when all nodes listen."""
+        self.launch(indexes, count)
+        wait_until("all nodes listen", lambda: all(self.answers_ping(index) for index in self.nodes))
+
+    def launch(self, indexes: Iterable[int], count: int) -> None:
         peers = [f"{HOST}:{self.port + MAX_NODES + index}" for index in range(count)]
         for index in indexes:
             flags = f"--dir node{index} --client-address {HOST}:{self.port + index} --admin-address off"
@@ -60,7 +64,6 @@ class LocalCluster:
                 self.nodes[index] = subprocess.Popen(
                     [self.launcher, *flags.split()], cwd=self.directory, env=self.environment, stdout=log, stderr=log
                 )
-        wait_until("all nodes listen", lambda: all(self.answers_ping(index) for index in self.nodes))
 
     def answers_ping(self, index: int) -> bool:
         with socket.create_connection((HOST, self.port + index)) as connection:
