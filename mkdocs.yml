@@ -161,6 +161,7 @@ nav:
       - Data:
           - operate/backup.md
           - operate/restore.md
+          - operate/disaster-recovery.md
           - operate/capacity.md
           - operate/retention.md
           - operate/cold-storage.md
