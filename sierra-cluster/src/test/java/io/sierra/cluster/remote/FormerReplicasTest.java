@@ -157,11 +157,12 @@ final class FormerReplicasTest {
             nodes.add(node(0, own, new PartitionTable(1)));
             nodes.add(node(1, others, new PartitionTable(1)));
             MessageWriter metadata = new MessageWriter(1).code(MessageKinds.METADATA);
-            new PartitionMetadata(0, 1, 1025, 1, 2 * count, 2 * count, List.of(1)).write(metadata);
+            new PartitionMetadata(0, 1, 1025, 1, 2L * count, 2L * count, List.of(1))
+                    .write(metadata);
             nodes.getFirst().onMessage(1, metadata.toBytes());
             FormerReplicas copies = new FormerReplicas(own, nodes.getFirst());
 
-            assertThatThrownBy(() -> copies.followErasures(0, 2 * count))
+            assertThatThrownBy(() -> copies.followErasures(0, 2L * count))
                     .hasMessageContaining("must first make room");
 
             TestCluster.await("all erasures apply", () -> isAllErasedAfterFetch(own, copies));

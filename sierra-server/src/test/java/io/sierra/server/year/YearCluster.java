@@ -18,6 +18,7 @@ import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.ConcurrentCloser;
 import io.sierra.testing.TestPorts;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -83,7 +84,7 @@ final class YearCluster implements AutoCloseable {
                         index,
                         NODES,
                         /* replicationFactor= */ NODES,
-                        new InetSocketAddress(HOST, firstPort + index),
+                        new InetSocketAddress(InetAddress.ofLiteral(HOST), firstPort + index),
                         IntStream.range(0, NODES)
                                 .mapToObj(i -> HOST + ":" + (firstPort + i))
                                 .toList(),

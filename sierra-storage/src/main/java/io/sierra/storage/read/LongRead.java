@@ -43,6 +43,7 @@ public final class LongRead {
      * @throws SharedThreads.InArchiveException on a shared thread, to move the read to another pool
      */
     @Internal
+    @SuppressWarnings("ThreadPriorityCheck") // correctness does not rely on yield()
     public static void beginNextSlice() throws IOException {
         if (hasOwnThread()) {
             requireWanted();

@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
@@ -178,11 +179,7 @@ final class CompactedScanTest {
         fixture.compact();
 
         Candidates candidates =
-                fixture.store
-                        .bucket(0)
-                        .reader()
-                        .lister()
-                        .selections()
+                Objects.requireNonNull(fixture.store.bucket(0).reader().lister().selections())
                         .candidatesAt(
                                 0,
                                 /* sequence= */ 0,
@@ -285,7 +282,8 @@ final class CompactedScanTest {
                         (range.isBackwards() ? expected.reversed() : expected).keySet());
         List<Long> selected =
                 expected.keySet().stream()
-                        .filter(sequence -> live.get(sequence).startsWith(prefix))
+                        .filter(sequence ->
+                                Objects.requireNonNull(live.get(sequence)).startsWith(prefix))
                         .toList();
         assertThat(scan(prefix(prefix), range).sequences)
                 .containsAll(selected)
