@@ -134,6 +134,7 @@ class ClientManualTest {
         }
         try (MemoryServer server = new MemoryServer()) {
             Path source = folder.resolve("Orders.java");
+            Path log = folder.resolve("log");
             Files.writeString(source, program.group(1).replace("localhost:9090", server.address()));
             Process run =
                     new ProcessBuilder(
@@ -142,7 +143,7 @@ class ClientManualTest {
                                     "-cp",
                                     Java17Test.classPath(),
                                     source.toString())
-                            .redirectErrorStream(true)
+                            .redirectError(log.toFile())
                             .start();
             String output = new String(run.getInputStream().readAllBytes(), UTF_8);
             assertThat(output)
@@ -153,6 +154,11 @@ class ClientManualTest {
                             {order-17=Paid[payment=p-1]}
                             email for order-17
                             """);
+            assertThat(Files.readAllLines(log))
+                    .hasSize(2) // the time and the message
+                    .last()
+                    .asString()
+                    .endsWith("emails-1 has no checkpoints and starts from the first event");
         }
     }
 
