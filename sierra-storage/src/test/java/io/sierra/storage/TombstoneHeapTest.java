@@ -329,6 +329,10 @@ final class TombstoneHeapTest {
             try (TombstoneFixture ample = machines.get(0).start(AMPLE_BYTES);
                     TombstoneFixture tiny = machines.get(1).start(random.nextInt(6_000))) {
                 for (int step = 0; step < 200; step++) {
+                    while (tiny.bucket.hasTooManyOrders()) { // before a trim would be rejected
+                        ample.pass(HOUR);
+                        tiny.pass(HOUR);
+                    }
                     long operation = random.nextLong();
                     runOperation(ample, new Random(operation), "event " + operation);
                     runOperation(tiny, new Random(operation), "event " + operation);
