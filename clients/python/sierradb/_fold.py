@@ -47,6 +47,7 @@ class Fold(Generic[T]):
     async def run(self, call: Call, version: int | None = None, pin: Callable[[History], None] = lambda _: None) -> T:
         """Folds up to `version`, or else the current version. `pin` gets the first page before `evolve` runs."""
         cache = page = None
+        requested = version
         if self._snapshots:
             # Learning the version before any other event is read ensures that a later erasure includes the last event.
             head = History(Range(self.stream, last=1), version=version)
@@ -56,6 +57,9 @@ class Fold(Generic[T]):
                 cache = SnapshotCache(call, head, self._snapshots)
                 page = await self._resume(call, cache, version)
         page = page or await self._load(call, EMPTY, version)
+        if not page.is_complete and version != requested:  # a trim may have removed all events up to that version
+            cache = None
+            page = await self._load(call, EMPTY, requested)
         pin(page)
 
         self._apply(page)

@@ -450,3 +450,14 @@ def test_mistakes(server):
         Snapshots(every=0)
     with pytest.raises(TypeError, match="version must be an integer"):
         Snapshots(version="1")
+
+
+def test_trim_past_the_version_of_the_lookup_leaves_the_remaining_events(store, command, stream, monkeypatch):
+    store.append(stream, EVENT, EVENT, EVENT)
+
+    async def overtake(*_):
+        command("EAPPEND", stream, "Added", "2")
+        command("ETRIM", stream, "KEEP", 1)
+
+    monkeypatch.setattr(SnapshotCache, "find", overtake)
+    assert store.fold(stream, Log(), Recorder(), snapshots=EVERY_3, allow_trimmed=True) == Log([(3, 2)])

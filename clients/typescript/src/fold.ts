@@ -32,11 +32,16 @@ export async function foldStream<S, E extends NewEvent>(
   observer?: FoldObserver,
 ): Promise<S> {
   checkArguments(evolve, options);
-  const snapshots =
+  let snapshots =
     options.snapshots &&
     (await Snapshots.open(context, stream, initial, evolve, options.snapshots));
   const base = await snapshots?.restore();
-  const cursor = base?.cursor ?? (await Cursor.open(context.call, stream, 0n, snapshots?.limit));
+  let cursor = base?.cursor ?? (await Cursor.open(context.call, stream, 0n, snapshots?.limit));
+  if (snapshots && !base && !cursor.isComplete) {
+    // A trim may have removed all events up to the limit.
+    snapshots = undefined;
+    cursor = await Cursor.open(context.call, stream);
+  }
   observer?.onOpen(cursor);
   checkComplete(stream, cursor, options);
 

@@ -345,6 +345,12 @@ describe("with a server", { skip: !urls && "STORE_URL is not set" }, () => {
     await assert.rejects(fold(), TrimmedError);
   });
 
+  test("a trim past the version of the lookup leaves the remaining events", async () => {
+    await fill(3);
+    before(isLookup, () => fill(1).then(() => send("ETRIM", stream, "KEEP", "1")));
+    assert.equal(await store.fold(stream, 0, count, { snapshots, allowTrimmed: true }), 1);
+  });
+
   test("a snapshot that is stored after an erasure or a deletion is erased", async () => {
     const loseReply = async (proceed) => {
       await proceed();
