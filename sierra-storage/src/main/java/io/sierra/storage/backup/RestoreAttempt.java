@@ -93,14 +93,14 @@ public final class RestoreAttempt {
             throws IOException {
         boolean hasDeltas = BaseCopy.hasDeltas(manifest, untilMillis);
         Restore.Result result;
-        try (BaseCopy base = new BaseCopy(source, manifest, device, settings, listener);
+        try (BaseCopy base =
+                        new BaseCopy(source, manifest, untilMillis, device, settings, listener);
                 PreArchiveEraser early =
                         new PreArchiveEraser(
                                 source, manifest, device, deletions, hasDeltas, shardRecords())) {
             PreparedSegments prepared = base.prepared();
             result =
                     base.run(
-                            untilMillis,
                             corrupt,
                             salvages,
                             segment -> {

@@ -20,20 +20,27 @@ import java.util.Set;
 public final class BaseCopy implements AutoCloseable {
     private final BackupTarget source;
     private final BackupManifest manifest;
+    private final long untilMillis;
+    private final long deltaBytes;
     private final Device device;
     private final RestoreSettings settings;
     private final BackupListener listener;
     private final PreparedSegments prepared;
     private final RestoreWorkers workers;
+    private final StandbyScrubber scrubber;
 
     /** The steps that copy the segments, and that continue with the result. */
     public interface Steps<T> {
         T run(SegmentPipeline segments, ColdStorageMover cold) throws IOException;
     }
 
+    /**
+     * @param untilMillis the time up to which the deltas need space too
+     */
     public BaseCopy(
             BackupTarget source,
             BackupManifest manifest,
+            long untilMillis,
             Device device,
             RestoreSettings settings,
             BackupListener listener)
@@ -44,11 +51,17 @@ public final class BaseCopy implements AutoCloseable {
         }
         this.source = source;
         this.manifest = manifest;
+        this.untilMillis = untilMillis;
+        this.deltaBytes =
+                hasDeltas(manifest, untilMillis)
+                        ? new RecoveryPoints(source).bytesAfter(manifest)
+                        : 0;
         this.device = device;
         this.settings = settings;
         this.listener = listener;
         this.prepared = new PreparedSegments(device, manifest, settings);
         this.workers = new RestoreWorkers(source);
+        this.scrubber = new StandbyScrubber(device, prepared, workers, listener);
     }
 
     /** Returns true if a restore up to this time applies deltas to a backup. */
@@ -60,28 +73,31 @@ public final class BaseCopy implements AutoCloseable {
         return prepared;
     }
 
+    /** Returns the size of the deltas that follow the backup. */
+    long deltaBytes() {
+        return deltaBytes;
+    }
+
     /** Verifies the prepared segments that are due, so that {@link #run} replaces corrupt files. */
     void scrub(long nowMillis) throws IOException {
-        prepared.scrub(nowMillis, workers, listener);
+        scrubber.verifyDue(nowMillis);
     }
 
     /**
      * Deletes what the backup lacks, checks that the rest fits, and runs the steps. Call at most
      * once.
      *
-     * @param untilMillis the time up to which the deltas need space too
      * @param corrupt the unusable segments with the reasons, to which this call adds
      * @param salvages true to accept unusable segments
      * @param erasures runs before a segment moves to cold storage
      */
     public <T> T run(
-            long untilMillis,
             Map<SegmentCopy, String> corrupt,
             boolean salvages,
             ColdStorageMover.Eraser erasures,
             Steps<T> steps)
             throws IOException {
-        prepared.verifySuccessors(workers, listener);
+        scrubber.verifySuccessors();
         BackupSegments backup =
                 new BackupSegments(source, manifest, corrupt, salvages, prepared, workers);
         backup.requireUsable();
@@ -99,7 +115,7 @@ public final class BaseCopy implements AutoCloseable {
         Set<SegmentCopy> kept = directory.keepSegmentsOf(manifest, prepared, settings, workers);
         RestoreSpace space =
                 new RestoreSpace(device, settings, cold, backup, kept, device.usableBytes());
-        plan(space, untilMillis);
+        plan(space);
         if (!kept.isEmpty() && !prepared.isStandby()) {
             listener.warning(
                     "reusing %,d verified segments of an earlier attempt".formatted(kept.size()));
@@ -115,9 +131,7 @@ public final class BaseCopy implements AutoCloseable {
         }
     }
 
-    private void plan(RestoreSpace space, long untilMillis) throws IOException {
-        RecoveryPoints points = new RecoveryPoints(source);
-        long deltaBytes = hasDeltas(manifest, untilMillis) ? points.bytesAfter(manifest) : 0;
+    private void plan(RestoreSpace space) throws IOException {
         long unindexedBytes =
                 manifest.segments().stream()
                         .filter(copy -> !prepared.contains(manifest.idOf(copy)))
@@ -129,7 +143,7 @@ public final class BaseCopy implements AutoCloseable {
             space.addDeltas(
                     deltaBytes,
                     /* mayShrink= */ untilMillis < Long.MAX_VALUE
-                            || points.mayDeleteAfter(manifest));
+                            || new RecoveryPoints(source).mayDeleteAfter(manifest));
         }
         space.requireFit();
     }

@@ -3,6 +3,7 @@ package io.sierra.storage.backup.internal.restore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.UnreachableException;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
@@ -26,6 +27,20 @@ record FileChecksum(
                 crc.update(chunk.flip());
             }
             return new FileChecksum(length, crc.getValue());
+        }
+    }
+
+    /**
+     * Returns true if a file is readable and has this checksum. Reads from the disk instead of the
+     * page cache, if possible.
+     */
+    boolean matches(Device device, String path) throws UnreachableException {
+        try {
+            return equals(of(device.openUncachedForReading(path)));
+        } catch (UnreachableException e) {
+            throw e;
+        } catch (IOException _) {
+            return false; // the target has another copy
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.sierra.storage.backup.internal.restore;
 
-import io.sierra.storage.backup.BackupListener;
 import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
 import io.sierra.storage.backup.internal.BackupDirectoryLayout;
@@ -9,17 +8,14 @@ import io.sierra.storage.bucket.ColdFileListing;
 import io.sierra.storage.bucket.SegmentCompressor;
 import io.sierra.storage.index.IndexFiles;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 
 /**
@@ -140,7 +136,7 @@ public final class PreparedSegments {
      */
     boolean hasReusableData(SegmentId segment) throws IOException {
         PreparedSegment found = outdated.get(segment);
-        return found != null && isIntact(segment.dataFile(), found.dataFile());
+        return found != null && found.dataFile().matches(device, segment.dataFile());
     }
 
     /** Verifies a prepared segment's data, unless this process already has. True means corrupt. */
@@ -148,102 +144,21 @@ public final class PreparedSegments {
         PreparedSegment found = prepared.get(segment);
         return found != null
                 && verified.add(segment)
-                && !isIntact(segment.dataFile(), found.dataFile());
+                && !found.dataFile().matches(device, segment.dataFile());
     }
 
-    /** Reads from the disk instead of the page cache, if possible. */
-    private boolean isIntact(String path, FileChecksum expected) throws UnreachableException {
-        try {
-            return FileChecksum.of(device.openUncachedForReading(path)).equals(expected);
-        } catch (UnreachableException e) {
-            throw e;
-        } catch (IOException _) {
-            return false; // the target has another copy
-        }
+    boolean isVerified(SegmentId segment) {
+        return verified.contains(segment);
     }
 
-    /** Verifies all files of the segments that are due, and rejects the corrupt segments. */
-    void scrub(long nowMillis, RestoreWorkers workers, BackupListener listener) throws IOException {
-        List<SegmentId> due = select((_, found) -> found.isScrubDue(nowMillis));
-        verify(
-                due,
-                workers,
-                listener,
-                (segment, found) -> records.update(segment, found.verifiedAt(nowMillis)));
+    void markVerified(SegmentId segment) {
+        verified.add(segment);
     }
 
-    /**
-     * Verifies each prepared segment whose predecessor needs indexes. A corrupt header would make
-     * that predecessor seem to have lost its end.
-     */
-    void verifySuccessors(RestoreWorkers workers, BackupListener listener) throws IOException {
-        List<SegmentId> successors;
-        do {
-            successors =
-                    select((segment, _) ->
-                            segment.segmentNumber() > 0
-                                    && !contains(previous(segment))
-                                    && !verified.contains(segment));
-            verify(successors, workers, listener, (_, _) -> {});
-        } while (!successors.isEmpty());
-    }
-
-    private static SegmentId previous(SegmentId segment) {
-        return new SegmentId(segment.bucketId(), segment.segmentNumber() - 1, segment.storeSalt());
-    }
-
-    private List<SegmentId> select(BiPredicate<SegmentId, PreparedSegment> isWanted) {
-        return prepared.entrySet().stream()
-                .filter(each -> isWanted.test(each.getKey(), each.getValue()))
-                .map(Map.Entry::getKey)
-                .sorted(SegmentPipeline.OLDEST_FIRST)
-                .toList();
-    }
-
-    /** Runs on a worker. */
-    private interface IntactAction {
-        void run(SegmentId segment, PreparedSegment found) throws IOException;
-    }
-
-    private void verify(
-            List<SegmentId> segments,
-            RestoreWorkers workers,
-            BackupListener listener,
-            IntactAction onIntact)
-            throws IOException {
-        for (SegmentId segment : segments) {
-            PreparedSegment found = Objects.requireNonNull(prepared.get(segment));
-            verified.add(segment);
-            workers.download(
-                    () -> {
-                        Optional<String> path = corruptFileOf(segment, found);
-                        if (path.isEmpty()) {
-                            onIntact.run(segment, found);
-                        } else {
-                            records.delete(segment); // the run may fail before its cleanup
-                        }
-                        return path;
-                    },
-                    path -> path.ifPresent(file -> reject(segment, file, listener)));
-        }
-        workers.awaitAll();
-    }
-
-    private Optional<String> corruptFileOf(SegmentId segment, PreparedSegment found)
-            throws IOException {
-        for (Map.Entry<String, FileChecksum> file : found.files().entrySet()) {
-            String path = segment.directory() + "/" + file.getKey();
-            if (!isIntact(path, file.getValue())) {
-                return Optional.of(path);
-            }
-        }
-        return Optional.empty();
-    }
-
-    private void reject(SegmentId segment, String path, BackupListener listener) {
+    /** Rejects a segment whose record the caller has deleted. */
+    void markCorrupt(SegmentId segment) {
         prepared.remove(segment);
         corrupt.add(segment);
-        listener.warning(corruptionOf(path));
     }
 
     String corruptionOf(String path) {

@@ -20,6 +20,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** The directory of a restore, which keeps the verified segments of an earlier run or a standby. */
 public record RestoreDirectory(Device device) {
@@ -60,48 +62,69 @@ public record RestoreDirectory(Device device) {
             RestoreSettings settings,
             RestoreWorkers workers)
             throws IOException {
-        Set<SegmentCopy> kept = new HashSet<>();
-        Set<String> keptPaths = new HashSet<>();
-        Set<String> untouchedPaths = new HashSet<>();
-        boolean hasUnpreparedSealed = false;
-        for (int id = 0; id < backup.store().bucketCount(); id++) {
-            // These directories identify the owner of the files in cold storage.
-            keptPaths.add(SegmentId.bucketDirectory(id));
-            untouchedPaths.add(BackupDirectoryLayout.preparedDirectory(id));
-            List<SegmentCopy> copies = backup.segmentsOf(id);
-            for (SegmentCopy copy : copies) {
-                SegmentId segment = backup.idOf(copy);
-                if (prepared.contains(segment)) {
-                    kept.add(copy);
-                    keptPaths.add(segment.dataFile());
-                    untouchedPaths.add(segment.directory());
-                    continue;
-                }
-                boolean isOpen = copy.equals(copies.getLast());
-                hasUnpreparedSealed |= !isOpen;
-                // The open segment must be local and uncompressed.
-                RestoreSettings allowed = isOpen ? RestoreSettings.DEFAULT : settings;
-                if (device.exists(segment.dataFile()) && !prepared.isCorrupt(segment)) {
-                    workers.download(
-                            () ->
-                                    prepared.hasReusableData(segment)
-                                            || isReusable(segment.dataFile(), copy, allowed),
-                            isReusable -> {
-                                if (isReusable) {
-                                    kept.add(copy);
-                                    keptPaths.add(segment.dataFile());
-                                }
-                            });
-                }
-            }
-        }
-        workers.awaitAll();
+        Set<SegmentCopy> kept = findIntactSegments(backup, prepared, settings, workers);
         prepared.forgetOthers();
-        new RestoreCleanup(device, keptPaths, untouchedPaths).run();
+        deleteAllExcept(backup, kept, prepared);
+        int sealedCount = backup.segments().size() - openSegmentsOf(backup).size();
+        boolean hasUnpreparedSealed = prepared.segments().size() < sealedCount;
         if (hasUnpreparedSealed && (settings.compresses() || settings.mayArchive())) {
             freeWorkingSpace(backup, kept, prepared);
         }
         return kept;
+    }
+
+    private static Set<SegmentCopy> openSegmentsOf(BackupManifest backup) {
+        return IntStream.range(0, backup.store().bucketCount())
+                .mapToObj(backup::segmentsOf)
+                .filter(copies -> !copies.isEmpty())
+                .map(List::getLast)
+                .collect(Collectors.toSet());
+    }
+
+    private Set<SegmentCopy> findIntactSegments(
+            BackupManifest backup,
+            PreparedSegments prepared,
+            RestoreSettings settings,
+            RestoreWorkers workers)
+            throws IOException {
+        Set<SegmentCopy> open = openSegmentsOf(backup);
+        Set<SegmentCopy> intact = new HashSet<>();
+        for (SegmentCopy copy : backup.segments()) {
+            SegmentId segment = backup.idOf(copy);
+            if (prepared.contains(segment)) {
+                intact.add(copy);
+            } else if (device.exists(segment.dataFile()) && !prepared.isCorrupt(segment)) {
+                // The open segment must be local and uncompressed.
+                RestoreSettings allowed = open.contains(copy) ? RestoreSettings.DEFAULT : settings;
+                workers.download(
+                        () ->
+                                prepared.hasReusableData(segment)
+                                        || isReusable(segment.dataFile(), copy, allowed),
+                        isReusable -> {
+                            if (isReusable) {
+                                intact.add(copy);
+                            }
+                        });
+            }
+        }
+        workers.awaitAll();
+        return intact;
+    }
+
+    /** Of a kept segment that is not prepared, only the data file stays. */
+    private void deleteAllExcept(
+            BackupManifest backup, Set<SegmentCopy> kept, PreparedSegments prepared)
+            throws IOException {
+        Set<String> keptPaths = new HashSet<>();
+        Set<String> untouchedPaths = new HashSet<>();
+        for (int id = 0; id < backup.store().bucketCount(); id++) {
+            // These directories identify the owner of the files in cold storage.
+            keptPaths.add(SegmentId.bucketDirectory(id));
+            untouchedPaths.add(BackupDirectoryLayout.preparedDirectory(id));
+        }
+        kept.forEach(copy -> keptPaths.add(backup.idOf(copy).dataFile()));
+        prepared.segments().forEach(segment -> untouchedPaths.add(segment.directory()));
+        new RestoreCleanup(device, keptPaths, untouchedPaths).run();
     }
 
     /**

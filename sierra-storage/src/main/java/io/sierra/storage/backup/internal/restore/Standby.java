@@ -51,26 +51,25 @@ public record Standby(
     public Status prepare(Instant now) throws IOException {
         RecoveryPoints points = new RecoveryPoints(source);
         BackupManifest base = points.startOf(Optional.empty());
-        long deltaBytes = BaseCopy.hasDeltas(base, Long.MAX_VALUE) ? points.bytesAfter(base) : 0;
         Instant recoveryPoint = points.newest().orElse(Instant.parse(base.finishedAt()));
-        try (BaseCopy copy = new BaseCopy(source, base, device, settings, listener)) {
+        try (BaseCopy copy =
+                new BaseCopy(source, base, Long.MAX_VALUE, device, settings, listener)) {
             copy.scrub(now.toEpochMilli());
             if (settings.compresses() && hasSpaceToCompress(base)) {
                 copy.prepared().requireCompression();
             }
             return copy.run(
-                    Long.MAX_VALUE,
                     new HashMap<>(),
                     /* salvages= */ false,
                     /* erasures= */ _ -> true,
                     (segments, _) -> {
                         int downloaded = copyAndRecord(segments, base, now);
-                        segments.finishPreparation(deltaBytes);
+                        segments.finishPreparation(copy.deltaBytes());
                         requireNoLoss(base, segments.losses());
                         return new Status(
                                 base,
                                 recoveryPoint,
-                                deltaBytes,
+                                copy.deltaBytes(),
                                 downloaded,
                                 segments.coldDirectory());
                     });
