@@ -63,6 +63,9 @@ public final class LogWalk {
         final LogFollower<UnconfirmedEntry> entries;
         final Consumer<UnconfirmedEntry> confirmed;
 
+        /** True if the log comes from {@link #followInto}. */
+        final boolean belongsToCaller;
+
         /** Number of {@link #damages} that precede this log's last entry or position. */
         int passedDamages;
 
@@ -71,8 +74,9 @@ public final class LogWalk {
 
         @Nullable String loss;
 
-        LogState(LogFollower<UnconfirmedEntry> entries) {
+        LogState(LogFollower<UnconfirmedEntry> entries, boolean belongsToCaller) {
             this.entries = entries;
+            this.belongsToCaller = belongsToCaller;
             this.confirmed = entry -> listener.onConfirmed(entries.partitionId(), entry);
         }
 
@@ -93,9 +97,12 @@ public final class LogWalk {
         partitionIds.forEach(this::add);
     }
 
-    /** Adds a partition, whose entries are replayed into the caller's empty log. */
+    /**
+     * Adds a partition, whose entries are replayed into the caller's empty log. That log also
+     * learns the commits that only a replicas frame records.
+     */
     public void followInto(LogFollower<UnconfirmedEntry> entries) {
-        logs.put(entries.partitionId(), new LogState(entries));
+        logs.put(entries.partitionId(), new LogState(entries, /* belongsToCaller= */ true));
     }
 
     /** Adds the partitions that a frame mentions, for callers that do not know them in advance. */
@@ -108,7 +115,9 @@ public final class LogWalk {
     }
 
     private void add(int partitionId) {
-        logs.computeIfAbsent(partitionId, id -> new LogState(new LogFollower<>(id)));
+        logs.computeIfAbsent(
+                partitionId,
+                id -> new LogState(new LogFollower<>(id), /* belongsToCaller= */ false));
     }
 
     /** Restores the logs from a bookmark, and positions {@code frames} at the bookmark. */
@@ -251,9 +260,14 @@ public final class LogWalk {
         log.passedDamages = damages.size();
     }
 
+    /**
+     * The walk's own logs wait for the next checkpoint instead, which alone decides where an entry
+     * belongs. The first release with clusters ignores this watermark, so its next segment may
+     * carry entries that the watermark covers.
+     */
     private void onReplica(ReplicaState state) {
         LogState log = logs.get(state.partitionId());
-        if (log != null) {
+        if (log != null && log.belongsToCaller) {
             log.entries.confirmBelow(state.watermark(), log.confirmed);
         }
     }
