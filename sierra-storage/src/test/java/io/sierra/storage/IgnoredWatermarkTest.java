@@ -18,8 +18,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * The first release with clusters ignores the watermark of a replicas frame. After a downgrade,
- * that release carries entries to the next segment although such a watermark has committed them.
+ * Release 0.1.0 build 2 ignores the watermark of a replicas frame. After a downgrade, that release
+ * carries entries to the next segment although such a watermark has committed them.
  */
 final class IgnoredWatermarkTest {
     private static final long PROMISED_TERM = 5;

@@ -262,8 +262,8 @@ public final class LogWalk {
 
     /**
      * The walk's own logs wait for the next checkpoint instead, which alone decides where an entry
-     * belongs. The first release with clusters ignores this watermark, so its next segment may
-     * carry entries that the watermark covers.
+     * belongs. Release 0.1.0 build 2 ignores this watermark, so its next segment may carry entries
+     * that the watermark covers.
      */
     private void onReplica(ReplicaState state) {
         LogState log = logs.get(state.partitionId());
