@@ -40,6 +40,11 @@ public class RedirectedDevice implements Device {
     }
 
     @Override
+    public long versionOf(String path) throws IOException {
+        return device.versionOf(physical.apply(path));
+    }
+
+    @Override
     public long storedLengthOf(String path) throws IOException {
         return device.storedLengthOf(physical.apply(path));
     }

@@ -109,7 +109,12 @@ final class ClusterNodeFileFaultTest {
 
     @TestFactory
     Stream<DynamicTest> fault_neverCausesAWrongReply_andItsAdviceWorks() throws IOException {
-        return FileFault.select(data, /* flipsPerFile= */ 1, /* samplesPerKind= */ 1).stream()
+        return FileFault.select(
+                        data,
+                        /* flipsPerFile= */ 1,
+                        /* samplesPerKind= */ 1,
+                        "DELETE buckets/00001")
+                .stream()
                 .map(fault -> dynamicTest(fault.toString(), () -> survive(fault)));
     }
 
