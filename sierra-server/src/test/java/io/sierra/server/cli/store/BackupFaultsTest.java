@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.access.AccessOptions;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
@@ -147,7 +148,10 @@ final class BackupFaultsTest {
         final RespClient client;
 
         Store(String directory) throws IOException {
-            server = RealServer.with(STORE, home.resolve(directory));
+            Path data = home.resolve(directory);
+            // Like the launcher, keep a copy of the users, whose partition may go offline.
+            AccessOptions access = new AccessOptions(null, null, data.resolve("users.acl"), false);
+            server = RealServer.with(STORE, data, settings -> settings.access = access);
             client = new RespClient(server.address());
         }
 
