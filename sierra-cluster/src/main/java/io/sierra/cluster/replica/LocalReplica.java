@@ -1,6 +1,7 @@
 package io.sierra.cluster.replica;
 
 import io.sierra.cluster.ClusterStatus.Conflict;
+import io.sierra.cluster.internal.RoutedAppend;
 import io.sierra.cluster.partition.Configuration;
 import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.Member;
@@ -412,6 +413,11 @@ final class LocalReplica implements ReplicaActions {
     }
 
     private void validateAndStage(AppendRequest request, long nowMillis) {
+        if (RoutedAppend.followsRetry(request)) {
+            waitsForArchive = false;
+            answers.complete(request, noLeaderResult());
+            return;
+        }
         long before = store.lastLogIndex(partitionId);
         AppendResult result = store.stage(request, asLeader(nowMillis));
         long index = store.lastLogIndex(partitionId);

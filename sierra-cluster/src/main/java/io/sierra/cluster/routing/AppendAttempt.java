@@ -1,26 +1,20 @@
 package io.sierra.cluster.routing;
 
-import io.sierra.storage.agent.AppendRequest;
+import io.sierra.cluster.internal.AppendSeries;
+import io.sierra.cluster.internal.RoutedAppend;
 
 /** One attempt to submit a client's append to the presumed leader. */
-final class AppendAttempt extends AppendRequest {
+final class AppendAttempt extends RoutedAppend {
     private final PendingClientAppend append;
     private final int node;
-    private final long series;
-    private final long step;
     private final long startNanos;
 
     /** Creates an attempt; see {@link AppendOrderGuard} for {@code series} and {@code step}. */
-    AppendAttempt(PendingClientAppend append, int node, long series, long step, long startNanos) {
-        super(
-                append.command().partitionKey(),
-                append.command().events(),
-                append.command().checks(),
-                append.attemptSink());
+    AppendAttempt(
+            PendingClientAppend append, int node, AppendSeries series, long step, long startNanos) {
+        super(append.command(), series, step, append.attemptSink());
         this.append = append;
         this.node = node;
-        this.series = series;
-        this.step = step;
         this.startNanos = startNanos;
     }
 
@@ -30,10 +24,6 @@ final class AppendAttempt extends AppendRequest {
 
     int node() {
         return node;
-    }
-
-    long series() {
-        return series;
     }
 
     /** Returns the append's sequence number in its {@link AppendQueue}. */
@@ -52,7 +42,7 @@ final class AppendAttempt extends AppendRequest {
 
     byte[] toBytes() {
         return new RouterMessage.Append(
-                        series, step, number(), append.command(), reportsIdConflictLast())
+                        series(), step(), number(), append.command(), reportsIdConflictLast())
                 .toBytes();
     }
 }

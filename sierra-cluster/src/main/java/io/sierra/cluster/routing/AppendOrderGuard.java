@@ -1,5 +1,8 @@
 package io.sierra.cluster.routing;
 
+import io.sierra.cluster.internal.AppendSeries;
+import java.util.Arrays;
+
 /**
  * Enforces the order of the appends that one node forwards, and drops duplicates. Per partition, it
  * accepts the first step of a newer series or the next step of the current series. An append thus
@@ -9,12 +12,11 @@ final class AppendOrderGuard {
     /** A series number that lags by this much or more means that the sender has restarted. */
     private static final long MAX_LATE_SERIES = 1 << 20;
 
-    private final long[] series;
+    /** By partition id: the current series. */
+    private final AppendSeries[] series;
 
     /** By partition id: the next expected step of the current series. */
     private final long[] nextSteps;
-
-    private final boolean[] ended;
 
     /** Where an arriving append falls in the expected order. */
     enum Arrival {
@@ -27,30 +29,36 @@ final class AppendOrderGuard {
     }
 
     AppendOrderGuard(int partitionCount) {
-        series = new long[partitionCount];
+        series = new AppendSeries[partitionCount];
+        Arrays.setAll(series, _ -> new AppendSeries(0));
         nextSteps = new long[partitionCount];
-        ended = new boolean[partitionCount];
     }
 
     /** Classifies an arriving append, and advances the expected step if it is {@code NEXT}. */
     synchronized Arrival arrive(int partitionId, long seriesOfAppend, long step) {
-        long ahead = seriesOfAppend - series[partitionId];
+        long ahead = seriesOfAppend - series[partitionId].number();
         boolean isNewSeries = ahead > 0 || ahead <= -MAX_LATE_SERIES;
         long next = isNewSeries ? 0 : nextSteps[partitionId];
         if (step < next || (ahead != 0 && !isNewSeries)) {
             return Arrival.PAST;
         }
-        if (step > next || (ended[partitionId] && !isNewSeries)) {
+        if (step > next || (!isNewSeries && series[partitionId].hasEndedBefore(step))) {
             return Arrival.AFTER_GAP;
         }
-        series[partitionId] = seriesOfAppend;
+        if (isNewSeries) {
+            series[partitionId] = new AppendSeries(seriesOfAppend);
+        }
         nextSteps[partitionId] = step + 1;
-        ended[partitionId] = false;
         return Arrival.NEXT;
     }
 
-    /** Closes a series, because one of its appends and all later appends must be resent. */
-    synchronized void end(int partitionId, long endedSeries) {
-        ended[partitionId] |= endedSeries == series[partitionId];
+    /** Returns the current series if it has the given number, and otherwise an ended series. */
+    synchronized AppendSeries seriesOf(int partitionId, long number) {
+        if (series[partitionId].number() == number) {
+            return series[partitionId];
+        }
+        AppendSeries ended = new AppendSeries(number);
+        ended.endAt(-1);
+        return ended;
     }
 }

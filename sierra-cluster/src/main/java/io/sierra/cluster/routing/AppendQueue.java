@@ -1,5 +1,6 @@
 package io.sierra.cluster.routing;
 
+import io.sierra.cluster.internal.AppendSeries;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Published;
 import java.util.ArrayList;
@@ -35,7 +36,7 @@ final class AppendQueue {
     /** Index of the node to which appends are currently being sent. */
     private int leader = Leaders.NONE;
 
-    private long series;
+    private AppendSeries series;
     private long nextStep;
 
     /** Number of the first append not yet attempted in the current series. */
@@ -67,7 +68,7 @@ final class AppendQueue {
         this.ownNode = ownNode;
         this.leaders = leaders;
         this.nanoClock = nanoClock;
-        this.series = firstSeries;
+        this.series = new AppendSeries(firstSeries);
     }
 
     synchronized @Nullable Failure add(PendingClientAppend append) {
@@ -134,7 +135,7 @@ final class AppendQueue {
     }
 
     private void beginSeries() {
-        series++;
+        series = new AppendSeries(series.number() + 1);
         nextStep = 0;
         nextNumber = appends.first();
         isLeaderProven = false;
@@ -153,7 +154,7 @@ final class AppendQueue {
         if (append == null || last == null || last.series() != seriesOfAttempt) {
             return null; // stale or duplicate response
         }
-        boolean isCurrent = seriesOfAttempt == series;
+        boolean isCurrent = seriesOfAttempt == series.number();
         if (append.isSettledBy(decision)) {
             appends.remove(append);
             isLeaderProven |= isCurrent && decision == RetryDecision.DECIDED;
@@ -197,7 +198,7 @@ final class AppendQueue {
         AppendAttempt last = append.lastAttempt();
         return leader != ownNode
                 && last != null
-                && last.series() == series
+                && last.series() == series.number()
                 && nowNanos - last.startNanos() >= RESPONSE_TIMEOUT_NANOS;
     }
 

@@ -184,6 +184,8 @@ public final class AppendRouter implements AutoCloseable {
         if (append != null) {
             append.answer(result);
             sendAttempts(queue); // later appends may have waited for this result
+        } else if (decision != RetryDecision.DECIDED) {
+            attempt.endSeries();
         }
     }
 

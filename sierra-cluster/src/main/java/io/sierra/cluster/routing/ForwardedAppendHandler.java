@@ -1,6 +1,8 @@
 package io.sierra.cluster.routing;
 
 import io.sierra.cluster.MessageKinds;
+import io.sierra.cluster.internal.AppendSeries;
+import io.sierra.cluster.internal.RoutedAppend;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendResult.Appended;
@@ -41,20 +43,18 @@ final class ForwardedAppendHandler implements AppendSink {
         this.order = new AppendOrderGuard(partitioning.partitionCount());
     }
 
-    private static final class ForwardedAppend extends AppendRequest {
+    private static final class ForwardedAppend extends RoutedAppend {
         final int partitionId;
-        final long series;
         final long number;
         private final boolean reportsIdConflictLast;
 
-        ForwardedAppend(RouterMessage.Append append, int partitionId, AppendSink sink) {
-            super(
-                    append.command().partitionKey(),
-                    append.command().events(),
-                    append.command().checks(),
-                    sink);
+        ForwardedAppend(
+                RouterMessage.Append append,
+                int partitionId,
+                AppendSeries series,
+                AppendSink sink) {
+            super(append.command(), series, append.step(), sink);
             this.partitionId = partitionId;
-            this.series = append.series();
             this.number = append.number();
             this.reportsIdConflictLast = append.reportsIdConflictLast();
         }
@@ -68,9 +68,11 @@ final class ForwardedAppendHandler implements AppendSink {
     /** Passes an append to the local replica. A forwarded append is never forwarded again. */
     void onAppend(RouterMessage.Append append) {
         int partitionId = partitioning.partitionOf(append.command().partitionKey());
-        ForwardedAppend request = new ForwardedAppend(append, partitionId, this);
+        var arrival = order.arrive(partitionId, append.series(), append.step());
+        AppendSeries series = order.seriesOf(partitionId, append.series());
+        ForwardedAppend request = new ForwardedAppend(append, partitionId, series, this);
         Failure rejection =
-                switch (order.arrive(partitionId, append.series(), append.step())) {
+                switch (arrival) {
                     case NEXT -> localAppends.offer(request);
                     case AFTER_GAP -> new Failure.NoLeader(partitionId);
                     case PAST -> null; // a duplicate: the original gets the response
@@ -90,12 +92,12 @@ final class ForwardedAppendHandler implements AppendSink {
                         ? new Refused(new Failure.NoLeader(partitionId)) // so the sender retries
                         : result;
         if (RetryDecision.of(response) != RetryDecision.DECIDED) {
-            order.end(partitionId, append.series); // the append may be resent
+            append.endSeries();
         }
         long revealedEnd = revealedEnd(partitionId, response);
         if (add(
                 new RouterMessage.Response(
-                        partitionId, append.series, append.number, revealedEnd, response))) {
+                        partitionId, append.series(), append.number, revealedEnd, response))) {
             flush();
         }
     }

@@ -7,6 +7,8 @@ import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Message;
 import io.sierra.cluster.partition.Times;
+import io.sierra.cluster.routing.AppendRouter;
+import io.sierra.cluster.routing.Visibility;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
@@ -25,8 +27,10 @@ import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,6 +39,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Drives a bucket thread's event loop step by step, with a simulated second node. */
 final class ReplicaAgentTest {
@@ -48,6 +54,7 @@ final class ReplicaAgentTest {
     private final MemoryDevice disk = MemoryDevice.copyingOnWrite();
     private final List<Message> sent = new ArrayList<>();
     private final PartitionTable table = new PartitionTable(2);
+    private final Map<Integer, AppendRouter> routers = new HashMap<>();
     private EventStore store;
     private ReplicaAgent agent;
     private long now;
@@ -219,13 +226,45 @@ final class ReplicaAgentTest {
         agent.bootstrap(/* votersNeeded= */ 0);
         agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
         passSecondsWithAnswers(1);
+        fillDisk();
+        assertThat(agent.lacksRoom()).isTrue();
+    }
+
+    /** Appends to a full disk until the leader defers an append to the next leader. */
+    private void fillDisk() {
         disk.setUsableBytes(0);
         List<AppendResult> results = new ArrayList<>();
         while (!results.contains(new AppendResult.Refused(new Failure.NoLeader(0)))) {
             assertThat(agent.offer(append(results))).isNull();
             passSecondsWithAnswers(0);
         }
-        assertThat(agent.lacksRoom()).isTrue();
+    }
+
+    /** The second append needs no disk space to fail with a version conflict. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void leaderWithFullDisk_validatesNoAppendThatFollowsADeferredAppend(boolean isForwarded) {
+        agent.bootstrap(/* votersNeeded= */ 0);
+        agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
+        passSecondsWithAnswers(1);
+        AppendRouter router = routerOf(isForwarded ? OTHER : SELF);
+        List<AppendResult> results = new ArrayList<>();
+        assertThat(router.offer(append(results))).isNull(); // its result allows pipelining
+        passSecondsWithAnswers(1);
+        fillDisk();
+        passSecondsWithAnswers(1);
+        long length = store.bucket(0).watermark(0).end();
+
+        assertThat(router.offer(appendAfter(length - 1, results))).isNull();
+        assertThat(router.offer(appendAfter(length, results))).isNull();
+        passSecondsWithAnswers(1);
+        assertThat(results).as("results before the retry").hasSize(1);
+
+        disk.setUsableBytes(1 << 30);
+        passSecondsWithAnswers(2);
+        router.onTick(now);
+        passSecondsWithAnswers(1);
+        assertThat(results).hasSize(3).hasOnlyElementsOfType(AppendResult.Appended.class);
     }
 
     /** Advancing the clock without an iteration simulates a thread that is blocked on the disk. */
@@ -414,6 +453,48 @@ final class ReplicaAgentTest {
 
         assertThat(ends).hasSize(2);
         assertThat(results).singleElement().isInstanceOf(AppendResult.Appended.class);
+    }
+
+    /** Returns a node's router, which sends every append to the agent's node without delay. */
+    private AppendRouter routerOf(Member member) {
+        return routers.computeIfAbsent(member.node(), this::newRouter);
+    }
+
+    private AppendRouter newRouter(int node) {
+        Random random = new Random(node);
+        return new AppendRouter(
+                store.partitioning(),
+                node,
+                _ -> SELF.node(),
+                agent::offer,
+                /* gate= */ (_, _, _) -> null,
+                (to, message) -> {
+                    routerOf(to == SELF.node() ? SELF : OTHER).onMessage(node, message);
+                    return true;
+                },
+                new Visibility() {
+                    @Override
+                    public long confirmedEnd(int partitionId) {
+                        return store.bucket(0).watermark(partitionId).end();
+                    }
+
+                    @Override
+                    public void whenVisible(int partitionId, long endSequence, Runnable then) {
+                        then.run();
+                    }
+                },
+                Duration.ofMinutes(1),
+                () -> now,
+                InstantSource.system(),
+                () -> random);
+    }
+
+    private AppendRequest appendAfter(long version, List<AppendResult> results) {
+        var expected = new ExpectedVersion.Exactly(version);
+        return append(
+                TestEventFactory.event(
+                        "events", TestEventFactory.id(++lastId), expected, new byte[20_000]),
+                results);
     }
 
     private void offer(int id, ExpectedVersion expected, List<AppendResult> results) {

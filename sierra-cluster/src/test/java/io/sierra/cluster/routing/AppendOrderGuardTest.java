@@ -36,9 +36,9 @@ final class AppendOrderGuardTest {
     @Test
     void endedRetrySeries_rejectsItsRemainingAppends() {
         assertThat(order.arrive(0, 7, 0)).isEqualTo(NEXT);
-        order.end(0, 6);
+        order.seriesOf(0, 6).endAt(0);
         assertThat(order.arrive(0, 7, 1)).isEqualTo(NEXT);
-        order.end(0, 7);
+        order.seriesOf(0, 7).endAt(1);
         assertThat(order.arrive(0, 7, 1)).isEqualTo(PAST);
         assertThat(order.arrive(0, 7, 2)).isEqualTo(AFTER_GAP);
         assertThat(order.arrive(0, 8, 0)).isEqualTo(NEXT);

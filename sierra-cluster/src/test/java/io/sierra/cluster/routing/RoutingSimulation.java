@@ -2,6 +2,7 @@ package io.sierra.cluster.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.internal.RoutedAppend;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendResult.Refused;
@@ -37,6 +38,7 @@ final class RoutingSimulation {
     private final Deque<Unconfirmed> unconfirmed = new ArrayDeque<>();
     private int confirmedEnd;
     private int leader = Leaders.NONE;
+    private boolean isHealed;
 
     private record Unconfirmed(AppendRequest request, int sequence) {}
 
@@ -99,7 +101,7 @@ final class RoutingSimulation {
         if (request == null) {
             return;
         }
-        if (node.index != leader) {
+        if (node.index != leader || RoutedAppend.followsRetry(request) || defersAppend()) {
             node.refuse(new Failure.NoLeader(PARTITION));
             return;
         }
@@ -111,6 +113,11 @@ final class RoutingSimulation {
             log.add(id);
         }
         unconfirmed.add(new Unconfirmed(request, sequence));
+    }
+
+    /** Returns true if the leader defers an append to its successor, as with a full disk. */
+    private boolean defersAppend() {
+        return !isHealed && random.nextInt(200) == 0;
     }
 
     private static EventId idOf(AppendRequest request) {
@@ -140,13 +147,13 @@ final class RoutingSimulation {
                 old.refuse(new Failure.OutcomeUnknown(PARTITION));
             }
         }
-        nodes.forEach(this::processAll); // in-memory queues drain faster than an election
         log.subList(random.nextInt(confirmedEnd, log.size() + 1), log.size()).clear();
         confirmedEnd = log.size();
         leader = newLeader;
     }
 
     private void heal() {
+        isHealed = true;
         changeLeader(0);
         nodes.forEach(node -> node.refusal = null);
         nodes.forEach(node -> node.setLeader(PARTITION, leader));
