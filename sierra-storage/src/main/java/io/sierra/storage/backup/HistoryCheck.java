@@ -32,6 +32,9 @@ import java.util.Set;
  * compaction or healing wrote either frame   the backup's last committed entry
  * the store has anything else                that transaction
  * </pre>
+ *
+ * <p>Healing can move the start of a segment. If the checkpoints differ, the store must contain the
+ * backup's last committed entry of every partition.
  */
 record HistoryCheck(StoreFiles store, BackupTarget target, ReusableCopies reusable) {
 
@@ -64,7 +67,7 @@ record HistoryCheck(StoreFiles store, BackupTarget target, ReusableCopies reusab
         }
         if (reusable.contains(copy)) {
             EntrySearch search = new EntrySearch(store, unmatchedEntries(file, copy));
-            require(search.findsAllIn(files.subList(number, files.size())), copy);
+            require(search.findsAllAround(files, number), copy);
             return true;
         }
         if (BackupSnapshotPosition.rewriteMarker(store, file) != 0
@@ -90,6 +93,7 @@ record HistoryCheck(StoreFiles store, BackupTarget target, ReusableCopies reusab
             walk.followInto(logs.computeIfAbsent(id, LogFollower::new));
         }
         Set<Integer> rewritten = new HashSet<>();
+        boolean startsAlike = true;
         try (FrameWalk backedUp = target.walk(copy, file.id());
                 FrameWalk stored = store.walk(file, _ -> {})) {
             FrameReader expected = backedUp.frame();
@@ -106,7 +110,8 @@ record HistoryCheck(StoreFiles store, BackupTarget target, ReusableCopies reusab
                 }
                 walk.follow(expected);
                 if (expected.kind() == FrameKind.CHECKPOINT) {
-                    require(hasFrame && startsAlike(expected, found), copy);
+                    require(hasFrame, copy);
+                    startsAlike = startsAlike(expected, found);
                 }
                 if (!expected.kind().hasEvents() || (hasFrame && isSame(expected, found))) {
                     continue;
@@ -123,7 +128,9 @@ record HistoryCheck(StoreFiles store, BackupTarget target, ReusableCopies reusab
                 }
             }
         }
-        logs.keySet().retainAll(rewritten);
+        if (startsAlike) {
+            logs.keySet().retainAll(rewritten);
+        }
         for (LogFollower<UnconfirmedEntry> log : logs.values()) {
             // A rewrite drops the uncommitted entries that a leader has replaced.
             Position end = log.confirmedPosition(/* damaged= */ false);
@@ -131,7 +138,7 @@ record HistoryCheck(StoreFiles store, BackupTarget target, ReusableCopies reusab
                 unmatched.putIfAbsent(
                         end.partitionId(),
                         new EntrySearch.Entry(
-                                end.lastLogIndex(), end.digest(), /* mayBeAbsent= */ true));
+                                end.lastLogIndex(), end.digest(), /* mayBeAbsent= */ startsAlike));
             }
         }
         return unmatched;

@@ -35,6 +35,27 @@ public final class EntrySearch {
         this.wanted = new HashMap<>(byPartition);
     }
 
+    /**
+     * Returns true if a bucket's segments account for all entries. Starts at the expected segment,
+     * or earlier if healing has moved an entry to an earlier segment.
+     */
+    public boolean findsAllAround(List<SegmentFile> segments, int expected) throws IOException {
+        int first = expected;
+        while (first > 0 && startsAfterAnEntry(segments.get(first))) {
+            first--;
+        }
+        return findsAllIn(segments.subList(first, segments.size()));
+    }
+
+    private boolean startsAfterAnEntry(SegmentFile segment) throws IOException {
+        return segment.hasFrames()
+                && store.checkpoint(segment.id()).orElse(List.of()).stream()
+                        .anyMatch(start -> {
+                            Entry entry = wanted.get(start.partitionId());
+                            return entry != null && entry.logIndex() < start.lastLogIndex();
+                        });
+    }
+
     /** Returns true if the segments account for all entries. Reads no further than necessary. */
     public boolean findsAllIn(List<SegmentFile> segments) throws IOException {
         for (SegmentFile segment : segments) {

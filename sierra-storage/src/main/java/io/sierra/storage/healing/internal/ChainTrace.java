@@ -140,26 +140,33 @@ final class ChainTrace {
             EncodedEntry entry =
                     withoutIntactPart(fetcher.fetch(position, estimateGapStart(previous)));
             FrameReader frame = entry.reader();
-            if (belongsToPredecessor(frame)) {
+            if (belongsToPredecessor(frame) || !addTo(patch, entry, previous)) {
                 position = ChainFragment.positionAfter(frame);
                 startsInCorruptRange = true;
                 return;
             }
-            long location =
-                    frame.endSequence() > frame.firstSequence()
-                            ? indexedLocation(frame.firstSequence())
-                            : FrameLocation.NONE;
-            patch.add(
-                    entry,
-                    new HealingPatch.Bounds(
-                            previous == null ? 0 : previous.firstOffset(),
-                            offset,
-                            FrameLocation.segmentNumber(location) == scan.number()
-                                    ? FrameLocation.fileOffset(location)
-                                    : -1));
             position = Position.before(frame);
             hasFetched = true;
         }
+    }
+
+    /** Returns false if the patch leaves the entry to the previous segment. */
+    private boolean addTo(HealingPatch patch, EncodedEntry entry, @Nullable ChainFragment previous)
+            throws IOException {
+        FrameReader frame = entry.reader();
+        long location =
+                frame.endSequence() > frame.firstSequence()
+                        ? indexedLocation(frame.firstSequence())
+                        : FrameLocation.NONE;
+        long indexedOffset =
+                FrameLocation.segmentNumber(location) == scan.number()
+                        ? FrameLocation.fileOffset(location)
+                        : -1;
+        if (previous == null) {
+            return patch.addLeading(entry, new HealingPatch.Bounds(0, offset, indexedOffset));
+        }
+        patch.add(entry, new HealingPatch.Bounds(previous.firstOffset(), offset, indexedOffset));
+        return true;
     }
 
     /**

@@ -35,12 +35,17 @@ final class HealingPatch {
     private final HealableBucket bucket;
     private final SegmentScan scan;
     private final boolean isSealed;
+    private final Boundary boundary;
     private final DeviceFile spool;
     private final RangeAllocator allocator;
     private final FrameEncoder encoder = new FrameEncoder();
     private final Set<String> features = new TreeSet<>();
     private long spoolEnd;
     private long capacityBytes;
+
+    /** With a moved boundary: the free space of the first range, beside a checkpoint. */
+    private long leadingBytes;
+
     private long entries;
     private boolean matchesIndex = true;
 
@@ -54,16 +59,55 @@ final class HealingPatch {
      */
     record Bounds(long afterOffset, long beforeOffset, long indexedOffset) {}
 
+    /** Where a segment with a corrupt checkpoint starts. */
+    enum Boundary {
+        /** After the entries that the index lists in earlier segments. */
+        INDEXED,
+        /**
+         * As early as the first corrupt range allows. An index that was built after the corruption
+         * does not show the original boundary.
+         */
+        MOVED
+    }
+
     private record PendingRun(LostEntries run, Bounds bounds) {}
 
-    HealingPatch(HealableBucket bucket, SegmentScan scan, boolean isSealed, DeviceFile spool) {
+    HealingPatch(
+            HealableBucket bucket,
+            SegmentScan scan,
+            boolean isSealed,
+            Boundary boundary,
+            DeviceFile spool) {
         this.bucket = bucket;
         this.scan = scan;
         this.isSealed = isSealed;
+        this.boundary = boundary;
         this.spool = spool;
         this.allocator = new RangeAllocator(scan.damage());
         this.capacityBytes =
                 allocator.ranges().stream().mapToLong(RangeAllocator.Range::freeBytes).sum();
+        if (boundary == Boundary.MOVED) {
+            this.leadingBytes =
+                    allocator.ranges().getFirst().freeBytes()
+                            - FrameEncoder.lengthOfCheckpoint(bucket.partitionIds().size());
+        }
+    }
+
+    /**
+     * Adds an entry that precedes all intact entries of its partition in this segment. Returns
+     * false if the entry must go to the previous segment instead.
+     */
+    boolean addLeading(EncodedEntry entry, Bounds bounds) throws IOException {
+        if (boundary == Boundary.INDEXED) {
+            add(entry, bounds);
+            return true;
+        }
+        if (entry.lengthBytes() > leadingBytes) {
+            return false;
+        }
+        leadingBytes -= entry.lengthBytes();
+        add(entry, new Bounds(0, allocator.ranges().getFirst().end, bounds.indexedOffset));
+        return true;
     }
 
     /**
@@ -128,7 +172,7 @@ final class HealingPatch {
         }
         capacityBytes -= entry.lengthBytes();
         if (capacityBytes < 0) {
-            throw doesNotFit();
+            throw new HealingException.DoesNotFit();
         }
         allocator.add(
                 entry.partitionId(),
@@ -178,7 +222,7 @@ final class HealingPatch {
             ranges.getFirst().usedBytes += FrameEncoder.lengthOfCheckpoint(checkpoint.size());
         }
         if (!allocator.assign()) {
-            throw doesNotFit();
+            throw new HealingException.DoesNotFit();
         }
         if (!isSealed
                 && (!features.isEmpty()
@@ -206,7 +250,7 @@ final class HealingPatch {
             first.end = first.start;
         }
         if (ranges.stream().anyMatch(range -> range.end != range.start)) {
-            throw doesNotFit();
+            throw new HealingException.DoesNotFit();
         }
     }
 
@@ -264,10 +308,9 @@ final class HealingPatch {
         return new FrameStamp(scan.segment(), fileOffset, /* durableEnd= */ 0, watermark);
     }
 
-    private HealingException doesNotFit() {
-        return new HealingException(
-                Remedy.REPLACE_NODE,
-                "the entries of the other replicas do not fit into the corrupt range");
+    /** Returns how much of the corrupt ranges the entries leave unused. */
+    long unusedBytes() {
+        return capacityBytes;
     }
 
     /** Returns the number of fetched log entries. */

@@ -5,6 +5,7 @@ import io.sierra.storage.Features;
 import io.sierra.storage.bucket.FeatureGate;
 import io.sierra.storage.bucket.HealableBucket;
 import io.sierra.storage.erase.SegmentEraser;
+import io.sierra.storage.healing.internal.HealingPatch.Boundary;
 import io.sierra.storage.internal.HealingStatus.Remedy;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -101,19 +102,35 @@ final class SegmentHealer implements AutoCloseable {
     /** Writes the copy. The caller renames the copy, and deletes the other temporary files. */
     Copy writeCopy(Donors donors, BeforeRewrite beforeRewrite) throws IOException {
         requireHealable();
+        try {
+            return writeCopy(donors, beforeRewrite, Boundary.INDEXED);
+        } catch (HealingException.DoesNotFit e) {
+            if (predecessors.isEmpty()) {
+                throw e;
+            }
+            device.delete(temporaryPath("spool.tmp"));
+            device.delete(temporaryPath("patch.tmp"));
+            return writeCopy(donors, beforeRewrite, Boundary.MOVED);
+        }
+    }
+
+    private Copy writeCopy(Donors donors, BeforeRewrite beforeRewrite, Boundary boundary)
+            throws IOException {
         try (DeviceFile patchFile = device.create(temporaryPath("patch.tmp"))) {
             List<ChainTrace> chains = new ArrayList<>();
             HealingPatch patch;
             try (DeviceFile spool = device.create(temporaryPath("spool.tmp"))) {
-                patch = new HealingPatch(bucket, scan, /* isSealed= */ successor != null, spool);
+                patch =
+                        new HealingPatch(
+                                bucket, scan, /* isSealed= */ successor != null, boundary, spool);
                 for (int id : bucket.partitionIds()) {
                     EntryFetcher fetcher = new EntryFetcher(bucket, donors, id);
                     chains.add(new ChainTrace(bucket, frames, predecessors, endOf(id, fetcher)));
                     chains.getLast().fetchMissingEntries(fetcher, patch);
                 }
                 patchFile.setSize(scan.dataEnd());
-                patchFile.write(header(chains).encode(), 0);
                 patch.writeTo(patchFile, scan.checkpoint() == null ? checkpointOf(chains) : null);
+                patchFile.write(header(chains, boundary, patch).encode(), 0);
             }
             device.delete(temporaryPath("spool.tmp"));
             enable(patch.features());
@@ -193,21 +210,23 @@ final class SegmentHealer implements AutoCloseable {
     }
 
     /**
-     * Returns the intact header, or rebuilds a corrupt header. The original creation time is then
-     * unknown. The new header gets the next segment's creation time, or else the current time.
+     * Returns the intact header, or a new header if the header is corrupt or the boundary has
+     * moved. The new header gets the next segment's creation time, or else the current time.
      * Neither is earlier than the original time, so nothing expires early.
      */
-    private SegmentHeader header(List<ChainTrace> chains) throws IOException {
+    private SegmentHeader header(List<ChainTrace> chains, Boundary boundary, HealingPatch patch)
+            throws IOException {
         SegmentHeader intact = scan.header();
-        if (intact != null) {
+        if (intact != null && boundary == Boundary.INDEXED) {
             return intact;
         }
+        long movedBytes = boundary == Boundary.MOVED ? patch.unusedBytes() : 0;
         SegmentHeader rebuilt =
                 SegmentHeader.of(
                         scan.segment(),
                         bucket.files().storeId(),
                         successor == null ? nowNanos() : successor.header.createdAtNanos(),
-                        scan.number() == 0 ? 0 : previousDataEnd(chains));
+                        scan.number() == 0 ? 0 : previousDataEnd(chains, movedBytes));
         return scan.lostNumbers() == 0
                 ? rebuilt
                 : rebuilt.withLossAcceptedAt(nowNanos(), scan.lostNumbers());
@@ -217,8 +236,10 @@ final class SegmentHealer implements AutoCloseable {
      * Returns the end of the previous segment's frames, for a rebuilt header. If that segment may
      * have lost its last frames, the result exceeds a full segment, so that healing has space for
      * them.
+     *
+     * @param movedBytes further space, for entries that may have been in this segment
      */
-    private long previousDataEnd(List<ChainTrace> chains) throws IOException {
+    private long previousDataEnd(List<ChainTrace> chains, long movedBytes) throws IOException {
         SegmentScan previous =
                 predecessors.isEmpty()
                         ? SegmentScan.of(bucket, scan.number() - 1)
@@ -230,6 +251,7 @@ final class SegmentHealer implements AutoCloseable {
                 ? previous.dataEnd()
                 : FrameLayout.align(
                         Math.max(previous.dataEnd(), bucket.files().segmentSizeBytes())
+                                + movedBytes
                                 + FrameReader.HEADER_BYTES);
     }
 
