@@ -62,10 +62,11 @@ public record RestoreDirectory(Device device) {
             RestoreSettings settings,
             RestoreWorkers workers)
             throws IOException {
-        Set<SegmentCopy> kept = findIntactSegments(backup, prepared, settings, workers);
+        Set<SegmentCopy> open = openSegmentsOf(backup);
+        Set<SegmentCopy> kept = findIntactSegments(backup, open, prepared, settings, workers);
         prepared.forgetOthers();
         deleteAllExcept(backup, kept, prepared);
-        int sealedCount = backup.segments().size() - openSegmentsOf(backup).size();
+        int sealedCount = backup.segments().size() - open.size();
         boolean hasUnpreparedSealed = prepared.segments().size() < sealedCount;
         if (hasUnpreparedSealed && (settings.compresses() || settings.mayArchive())) {
             freeWorkingSpace(backup, kept, prepared);
@@ -83,11 +84,11 @@ public record RestoreDirectory(Device device) {
 
     private Set<SegmentCopy> findIntactSegments(
             BackupManifest backup,
+            Set<SegmentCopy> open,
             PreparedSegments prepared,
             RestoreSettings settings,
             RestoreWorkers workers)
             throws IOException {
-        Set<SegmentCopy> open = openSegmentsOf(backup);
         Set<SegmentCopy> intact = new HashSet<>();
         for (SegmentCopy copy : backup.segments()) {
             SegmentId segment = backup.idOf(copy);
