@@ -3,9 +3,12 @@ package io.sierra.storage;
 import static io.sierra.storage.ReplicaHistory.eventsAfter;
 import static io.sierra.storage.ReplicaHistory.replicaAfter;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.read.PartitionFailedException;
+import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameStamp;
@@ -15,7 +18,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Release 0.1.0 build 2 ignores the watermark of a replicas frame. After a downgrade, that release
@@ -37,6 +43,35 @@ final class IgnoredWatermarkTest {
         IndexCorrupter.deleteAll(disk);
 
         assertThat(eventsAfter(disk, "de.")).isEqualTo("abcde");
+    }
+
+    /** The mask covers the originals of {@code bc}, the checkpoint, and the carried copies. */
+    @ParameterizedTest
+    @ValueSource(strings = {"B", "-H", "---B", "---HH", "B--B", "--BBB", "H-HBH"})
+    void acceptedLoss_showsEachEventAtMostOnce(String mask) throws IOException {
+        MemoryDevice disk = replicaThatCarriedCommittedEntries();
+
+        var _ = corruptAndRepair(disk, mask);
+
+        assertThat(eventsAfter(disk, ".")).matches("ab?c?de");
+    }
+
+    /** The watermark contradicts the carried copies, so no position is safe. */
+    @Test
+    void lostCheckpoint_keepsThePartitionOffline() throws IOException {
+        MemoryDevice disk = replicaThatCarriedCommittedEntries();
+
+        RepairPlan plan = corruptAndRepair(disk, "--B");
+
+        assertThat(plan.problems()).singleElement().asString().contains("replace this node");
+        assertThatThrownBy(() -> eventsAfter(disk, "."))
+                .isInstanceOf(PartitionFailedException.class);
+    }
+
+    private static RepairPlan corruptAndRepair(MemoryDevice disk, String mask) throws IOException {
+        assertThat(eventsAfter(disk, "de.^")).isEqualTo("abcde");
+        ReplicaHistory.corrupt(disk, mask);
+        return ReplicaHistory.repair(disk, Optional.of(ReplicaHistory.NOW));
     }
 
     /** Turns the vote after {@code abc} into a frame that commits all three entries. */

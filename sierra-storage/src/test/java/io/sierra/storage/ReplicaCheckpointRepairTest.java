@@ -1,7 +1,9 @@
 package io.sierra.storage;
 
 import static io.sierra.storage.DeletionFixture.OPTIONS;
+import static io.sierra.storage.ReplicaHistory.NOW;
 import static io.sierra.storage.ReplicaHistory.eventsAfter;
+import static io.sierra.storage.ReplicaHistory.repair;
 import static io.sierra.storage.ReplicaHistory.replicaAfter;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,13 +11,10 @@ import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.index.IndexFiles;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.repair.RepairPlan;
-import io.sierra.storage.repair.RepairPlanner;
-import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,8 +22,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Repairs the checkpoints of a {@link ReplicaHistory} that are lost or have an offline mark. */
 final class ReplicaCheckpointRepairTest {
-    private static final Instant NOW = Instant.parse("2026-11-21T12:00:00Z");
-
     @ParameterizedTest
     @ValueSource(strings = {"|", "||"})
     void carriedEntries_remainInTheLog_andUncommitted(String rolls) throws IOException {
@@ -123,14 +120,6 @@ final class ReplicaCheckpointRepairTest {
         StoreFiles files = StoreFiles.of(disk, MetaFile.read(disk));
         assertThat(files.checkpoint(files.segment(0, rolls.length())).orElseThrow())
                 .anyMatch(position -> position.partitionId() == 0 && position.damaged());
-    }
-
-    private static RepairPlan repair(MemoryDevice disk, Optional<Instant> acceptLossAt)
-            throws IOException {
-        StoreFiles files = StoreFiles.of(disk, MetaFile.read(disk));
-        RepairPlan plan = RepairPlanner.plan(files, Optional.empty(), acceptLossAt, _ -> {});
-        var _ = RepairRun.carryOut(files, plan, NOW, _ -> {});
-        return plan;
     }
 
     private static void assertStaysOffline(MemoryDevice disk, RepairPlan plan) throws IOException {

@@ -6,18 +6,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.repair.RepairPlan;
+import io.sierra.storage.repair.RepairPlanner;
+import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * Builds a replica with replaced and carried entries. In a history, a letter appends an entry, a
@@ -27,6 +33,8 @@ import java.util.Objects;
  * of a term, and a caret records a vote.
  */
 final class ReplicaHistory {
+    static final Instant NOW = Instant.parse("2026-11-21T12:00:00Z");
+
     private static final Map<Character, EncodedEntry> ENTRIES = new HashMap<>();
 
     static {
@@ -117,6 +125,13 @@ final class ReplicaHistory {
                 }
             }
         }
+    }
+
+    static RepairPlan repair(MemoryDevice disk, Optional<Instant> acceptLossAt) throws IOException {
+        StoreFiles files = StoreFiles.of(disk, MetaFile.read(disk));
+        RepairPlan plan = RepairPlanner.plan(files, Optional.empty(), acceptLossAt, _ -> {});
+        var _ = RepairRun.carryOut(files, plan, NOW, _ -> {});
+        return plan;
     }
 
     static String eventsAfter(MemoryDevice disk, String history) throws IOException {
