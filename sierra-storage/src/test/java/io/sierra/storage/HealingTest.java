@@ -9,6 +9,7 @@ import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.internal.ArchiveTiming;
+import io.sierra.storage.bucket.internal.BucketSwap;
 import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.healing.internal.StoreSurvey;
 import io.sierra.storage.internal.BulkWriteRule;
@@ -385,6 +386,20 @@ final class HealingTest {
             assertHeals();
             assertThat(node.logs().promised(0)).isEqualTo(1_000_000);
         }
+    }
+
+    @Test
+    void missingBucket_isNamedAsTheProblem() throws IOException {
+        appendThree();
+        node.close();
+        BucketSwap.deleteTree(node.disk, "buckets/00000");
+        node.start();
+        node.store.healer().suspect(0, 0);
+
+        assertProblem(
+                node.healFrom(leader),
+                Remedy.REPLACE_NODE,
+                "the bucket memory:/buckets/00000 is missing or empty");
     }
 
     @Test

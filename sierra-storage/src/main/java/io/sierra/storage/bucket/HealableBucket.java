@@ -1,6 +1,7 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.protocol.internal.Internal;
+import io.sierra.storage.bucket.internal.MissingBucketDevice;
 import io.sierra.storage.bucket.internal.RollPolicy;
 import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.erase.Erasures;
@@ -61,6 +62,11 @@ public final class HealableBucket {
 
     public Device device() {
         return files().device();
+    }
+
+    /** Returns true if the bucket's directory is missing, so that its segments are only stubs. */
+    public boolean isPlaceholder() {
+        return device() instanceof MissingBucketDevice;
     }
 
     public BucketIndex index() {

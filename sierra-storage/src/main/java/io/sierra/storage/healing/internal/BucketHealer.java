@@ -101,6 +101,9 @@ final class BucketHealer {
             onReopened(bucket, reopening.failure());
         }
         createTasksForOfflinePartitions(bucket);
+        if (bucket.isPlaceholder()) {
+            tasks.all().forEach(tasks::dismiss);
+        }
         boolean hasAdvanced = false;
         for (SegmentTask task : tasks.all()) {
             if (task.dueMillis <= context.now() && !context.isCancelled().getAsBoolean()) {
