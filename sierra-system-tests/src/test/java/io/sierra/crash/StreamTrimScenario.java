@@ -79,6 +79,9 @@ final class StreamTrimScenario implements AutoCloseable {
 
     private void play() throws IOException, InterruptedException {
         start(nodes);
+        for (TrimmingWriter writer : writers) {
+            writer.run(writer::hasExpiredEvents); // a cluster's first trim needs all nodes
+        }
         for (int round = 1; round <= run.rounds(); round++) {
             startLoad();
             pause();

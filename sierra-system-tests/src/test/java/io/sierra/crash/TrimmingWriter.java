@@ -65,6 +65,10 @@ final class TrimmingWriter {
         client.close();
     }
 
+    boolean hasExpiredEvents() {
+        return streams.stream().anyMatch(stream -> stream.first > 0);
+    }
+
     /** Appends with exact expected versions, so a lost or reused version causes a rejection. */
     private void append() throws InterruptedException {
         List<Object> command = new ArrayList<>(List.of("EMAPPEND", key));
