@@ -27,6 +27,10 @@ public final class AppendSeries {
         lastStep = Math.min(lastStep, step);
     }
 
+    public boolean hasEnded() {
+        return lastStep != OPEN;
+    }
+
     public boolean hasEndedBefore(long step) {
         return lastStep < step;
     }

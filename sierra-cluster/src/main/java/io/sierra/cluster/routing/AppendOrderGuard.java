@@ -42,7 +42,7 @@ final class AppendOrderGuard {
         if (step < next || (ahead != 0 && !isNewSeries)) {
             return Arrival.PAST;
         }
-        if (step > next || (!isNewSeries && series[partitionId].hasEndedBefore(step))) {
+        if (step > next || (!isNewSeries && series[partitionId].hasEnded())) {
             return Arrival.AFTER_GAP;
         }
         if (isNewSeries) {

@@ -44,4 +44,15 @@ final class AppendOrderGuardTest {
         assertThat(order.arrive(0, 8, 0)).isEqualTo(NEXT);
         assertThat(order.arrive(0, 8, 1)).isEqualTo(NEXT);
     }
+
+    /** The sender was told that step 2 had no effect, so a duplicate must not be accepted. */
+    @Test
+    void appendRejectedAfterAGap_staysRejected() {
+        assertThat(order.arrive(0, 7, 0)).isEqualTo(NEXT);
+        assertThat(order.arrive(0, 7, 2)).isEqualTo(AFTER_GAP);
+        order.seriesOf(0, 7).endAt(2);
+
+        assertThat(order.arrive(0, 7, 1)).isEqualTo(AFTER_GAP);
+        assertThat(order.arrive(0, 7, 2)).isEqualTo(AFTER_GAP);
+    }
 }
