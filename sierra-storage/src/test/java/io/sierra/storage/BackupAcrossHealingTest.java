@@ -3,8 +3,6 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.storage.HealingBoundaryTest.LostEnd;
-import io.sierra.storage.HealingBoundaryTest.LostStart;
 import io.sierra.storage.backup.Backup;
 import io.sierra.storage.backup.BackupListener;
 import io.sierra.storage.backup.BackupManifest;
@@ -23,23 +21,18 @@ import io.sierra.testing.SampledTest;
 import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Healing moves entries, which must not separate a node from its backups. */
+/** Healing moves entries within a segment, which must not separate a node from its backups. */
 @IntegrationTest
 @SampledTest
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -67,7 +60,7 @@ final class BackupAcrossHealingTest {
         cluster.close();
     }
 
-    private static BackupManifest backUp(HealingNode from, MemoryDevice to) throws IOException {
+    static BackupManifest backUp(HealingNode from, MemoryDevice to) throws IOException {
         StoreFiles files = StoreFiles.of(from.disk, MetaFile.read(from.disk));
         try (BackupTarget open = BackupTarget.openOrCreate(to, files.meta().storeId())) {
             return Backup.makeNext(files, open, BackupListener.NONE, () -> Instant.EPOCH)
@@ -76,6 +69,11 @@ final class BackupAcrossHealingTest {
     }
 
     private HealingNode restore(BackupManifest backup, MemoryDevice from) throws IOException {
+        return restoreLike(node, backup, from);
+    }
+
+    static HealingNode restoreLike(HealingNode node, BackupManifest backup, MemoryDevice from)
+            throws IOException {
         HealingNode restored = node.copy();
         restored.disk = new MemoryDevice();
         try (BackupTarget open = BackupTarget.open(from)) {
@@ -87,7 +85,7 @@ final class BackupAcrossHealingTest {
     }
 
     /** Starts a node, and commits its logs as a leader would. */
-    private static void start(HealingNode stopped) throws IOException {
+    static void start(HealingNode stopped) throws IOException {
         stopped.start();
         for (int id = 0; id < HealingNode.PARTITIONS; id++) {
             stopped.commit(id);
@@ -95,7 +93,7 @@ final class BackupAcrossHealingTest {
         stopped.settle();
     }
 
-    private static RepairPlan repair(HealingNode stopped, MemoryDevice from) throws IOException {
+    static RepairPlan repair(HealingNode stopped, MemoryDevice from) throws IOException {
         try (BackupTarget open = BackupTarget.open(from)) {
             StoreFiles files = StoreFiles.open(stopped.disk);
             RepairPlan plan =
@@ -230,45 +228,6 @@ final class BackupAcrossHealingTest {
             assertRepairs(healed, 0, "before 04", continued);
 
             assertStaysLost(healed, "after 04");
-        }
-    }
-
-    static Stream<Arguments> movedBoundaries() {
-        List<Arguments> cases = new ArrayList<>();
-        for (LostStart lostStart : LostStart.values()) {
-            for (LostEnd lostEnd : LostEnd.values()) {
-                for (int lastOfBackup = 1; lastOfBackup <= 3; lastOfBackup++) {
-                    cases.add(Arguments.of(lostEnd, lostStart, lastOfBackup));
-                }
-            }
-        }
-        return cases.stream();
-    }
-
-    @ParameterizedTest
-    @MethodSource("movedBoundaries")
-    void movedSegmentBoundary_continuesTheTarget(
-            LostEnd lostEnd, LostStart lostStart, int lastOfBackup) throws IOException {
-        for (int segment = 0; segment <= 3; segment++) {
-            append("first of " + segment, 9);
-            if (segment == lastOfBackup) {
-                backUp(node, target);
-            }
-            append("last of " + segment, 9);
-            node.seal();
-        }
-        node.close();
-        lostEnd.apply(node, 1);
-        lostStart.apply(node, 2);
-        IndexCorrupter.deleteAll(node.disk);
-        node.start();
-        assertThat(node.healFrom(cluster.leader)).isEmpty();
-
-        BackupManifest after = backUp(node, target);
-
-        assertThat(after.damages()).isEmpty();
-        try (HealingNode restored = restore(after, target)) {
-            restored.assertEquals(cluster.leader);
         }
     }
 

@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** A one-bucket replica in memory, whose clock, healer and bucket thread a test runs. */
 @SuppressWarnings("NullAway.Init") // set by start()
@@ -48,6 +49,9 @@ final class HealingNode implements AutoCloseable {
     long nowMillis;
     boolean isReachable = true;
     boolean hasQuorum = true;
+
+    /** If not null, this node can fetch no more entries once the file exists. */
+    @Nullable String cutOffByFile;
 
     private ManuallySteppedExecutors background;
     private EntryDonor donor;
@@ -237,7 +241,8 @@ final class HealingNode implements AutoCloseable {
 
                 @Override
                 public Reply fetch(int node, Request request) throws IOException {
-                    if (!peers.get(node).isReachable) {
+                    if (!peers.get(node).isReachable
+                            || (cutOffByFile != null && disk.exists(cutOffByFile))) {
                         throw new IOException("not reachable");
                     }
                     return peers.get(node).donor.supply(request);

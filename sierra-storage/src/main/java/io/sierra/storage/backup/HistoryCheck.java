@@ -33,8 +33,8 @@ import java.util.Set;
  * the store has anything else                that transaction
  * </pre>
  *
- * <p>Healing can move the start of a segment. If the checkpoints differ, the store must contain the
- * backup's last committed entry of every partition.
+ * <p>The checkpoints must agree, unless healing may have moved the start of the segment. Every
+ * partition then counts as rewritten.
  */
 record HistoryCheck(StoreFiles store, BackupTarget target, ReusableCopies reusable) {
 
@@ -93,7 +93,6 @@ record HistoryCheck(StoreFiles store, BackupTarget target, ReusableCopies reusab
             walk.followInto(logs.computeIfAbsent(id, LogFollower::new));
         }
         Set<Integer> rewritten = new HashSet<>();
-        boolean startsAlike = true;
         try (FrameWalk backedUp = target.walk(copy, file.id());
                 FrameWalk stored = store.walk(file, _ -> {})) {
             FrameReader expected = backedUp.frame();
@@ -109,9 +108,10 @@ record HistoryCheck(StoreFiles store, BackupTarget target, ReusableCopies reusab
                     break;
                 }
                 walk.follow(expected);
-                if (expected.kind() == FrameKind.CHECKPOINT) {
-                    require(hasFrame, copy);
-                    startsAlike = startsAlike(expected, found);
+                if (expected.kind() == FrameKind.CHECKPOINT
+                        && !(hasFrame && startsAlike(expected, found))) {
+                    require(hasFrame && mayHaveMovedStart(file), copy);
+                    rewritten.addAll(logs.keySet());
                 }
                 if (!expected.kind().hasEvents() || (hasFrame && isSame(expected, found))) {
                     continue;
@@ -128,9 +128,7 @@ record HistoryCheck(StoreFiles store, BackupTarget target, ReusableCopies reusab
                 }
             }
         }
-        if (startsAlike) {
-            logs.keySet().retainAll(rewritten);
-        }
+        logs.keySet().retainAll(rewritten);
         for (LogFollower<UnconfirmedEntry> log : logs.values()) {
             // A rewrite drops the uncommitted entries that a leader has replaced.
             Position end = log.confirmedPosition(/* damaged= */ false);
@@ -138,7 +136,7 @@ record HistoryCheck(StoreFiles store, BackupTarget target, ReusableCopies reusab
                 unmatched.putIfAbsent(
                         end.partitionId(),
                         new EntrySearch.Entry(
-                                end.lastLogIndex(), end.digest(), /* mayBeAbsent= */ startsAlike));
+                                end.lastLogIndex(), end.digest(), /* mayBeAbsent= */ true));
             }
         }
         return unmatched;
@@ -161,6 +159,11 @@ record HistoryCheck(StoreFiles store, BackupTarget target, ReusableCopies reusab
     /** Healing writes a durable end of 0. An append records at least the checkpoint's end. */
     private static boolean isHealed(FrameReader frame) {
         return frame.durableEnd() == 0;
+    }
+
+    /** Only healing lets the previous segment exceed the segment size, to make space for a move. */
+    private boolean mayHaveMovedStart(SegmentFile file) throws IOException {
+        return store.header(file.id()).previousDataEnd() > store.meta().segmentSizeBytes();
     }
 
     private static boolean startsAlike(FrameReader expected, FrameReader found) {

@@ -207,6 +207,11 @@ final class BackupCopyScan implements LogWalk.Listener {
         return isWhole && checkpoint != null;
     }
 
+    /** Returns the copy's checkpoint. Requires {@link #isWhole}. */
+    List<Position> start() {
+        return Objects.requireNonNull(checkpoint);
+    }
+
     /** Returns the requested ranges that start and end at frame boundaries of the copy. */
     List<RangeContents> parts() {
         return requested.values().stream()

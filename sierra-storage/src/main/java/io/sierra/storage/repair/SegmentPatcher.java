@@ -290,6 +290,11 @@ final class SegmentPatcher {
         boolean isComplete = copy.lengthBytes() == segment.dataEnd();
         require(contents.isWhole(), copy, "is not used: it is also corrupt");
         require(
+                !view.meta().features().contains(Features.REPLICAS)
+                        || !new SegmentStartCheck(view, segment).hasMovedFrom(contents.start()),
+                copy,
+                "is not used: healing has since moved the start of the segment");
+        require(
                 !isComplete || contents.endsAt(nextCheckpoint(segment)),
                 copy,
                 "is not used: its end does not match the start of the next segment");

@@ -140,7 +140,8 @@ final class ChainTrace {
             EncodedEntry entry =
                     withoutIntactPart(fetcher.fetch(position, estimateGapStart(previous)));
             FrameReader frame = entry.reader();
-            if (belongsToPredecessor(frame) || !addTo(patch, entry, previous)) {
+            boolean isAdded = !belongsToPredecessor(frame) && tryAdd(patch, entry, previous);
+            if (!isAdded) {
                 position = ChainFragment.positionAfter(frame);
                 startsInCorruptRange = true;
                 return;
@@ -151,7 +152,7 @@ final class ChainTrace {
     }
 
     /** Returns false if the patch leaves the entry to the previous segment. */
-    private boolean addTo(HealingPatch patch, EncodedEntry entry, @Nullable ChainFragment previous)
+    private boolean tryAdd(HealingPatch patch, EncodedEntry entry, @Nullable ChainFragment previous)
             throws IOException {
         FrameReader frame = entry.reader();
         long location =
@@ -217,7 +218,7 @@ final class ChainTrace {
     /**
      * Returns true if a fetched entry belongs to an earlier segment. If corruption covers both the
      * end of one segment and the checkpoint of the next, only the index shows where the boundary
-     * was.
+     * was. See {@link HealingPatch.Boundary#MOVED} for an index that does not.
      *
      * <p>The index does not list an entry without events. Such an entry goes to the earlier segment
      * only if that segment's file is missing, because only then is there certainly space for it.

@@ -1,0 +1,191 @@
+package io.sierra.storage;
+
+import static io.sierra.storage.BackupAcrossHealingTest.backUp;
+import static io.sierra.storage.BackupAcrossHealingTest.repair;
+import static io.sierra.storage.BackupAcrossHealingTest.restoreLike;
+import static io.sierra.storage.BackupAcrossHealingTest.start;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.storage.HealingBoundaryTest.LostEnd;
+import io.sierra.storage.HealingBoundaryTest.LostStart;
+import io.sierra.storage.backup.BackupManifest;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.segment.SegmentHeader;
+import io.sierra.testing.IntegrationTest;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Backs up and repairs a node whose healing moves the boundary between segments 1 and 2. */
+@IntegrationTest
+final class BackupAcrossMovedBoundaryTest {
+    private static final Pattern PAYLOAD = Pattern.compile("(first|last) of \\d \\d");
+
+    private final HealingCluster cluster = new HealingCluster();
+    private final HealingNode node = cluster.follower;
+    private final MemoryDevice target = new MemoryDevice();
+
+    BackupAcrossMovedBoundaryTest() throws IOException {}
+
+    @AfterEach
+    void close() throws IOException {
+        cluster.close();
+    }
+
+    /** Writes four segments, and makes a backup in the middle of one of them. */
+    private void fill(String stream, int lastOfBackup) throws IOException {
+        for (int segment = 0; segment <= 3; segment++) {
+            append(stream, "first of " + segment);
+            if (segment == lastOfBackup) {
+                backUp(node, target);
+            }
+            append(stream, "last of " + segment);
+            node.seal();
+        }
+    }
+
+    private void append(String stream, String prefix) throws IOException {
+        for (int i = 0; i < 9; i++) {
+            cluster.append(i % HealingNode.PARTITIONS, stream, prefix + " " + i);
+        }
+        cluster.persistCommits();
+    }
+
+    private void corrupt(LostEnd lostEnd, LostStart lostStart) throws IOException {
+        node.close();
+        lostEnd.apply(node, 1);
+        lostStart.apply(node, 2);
+        IndexCorrupter.deleteAll(node.disk);
+        node.start();
+    }
+
+    private void heal() throws IOException {
+        assertThat(node.healFrom(cluster.leader)).isEmpty();
+    }
+
+    private void assertNextBackupRestores() throws IOException {
+        BackupManifest backup = backUp(node, target);
+
+        assertThat(backup.damages()).isEmpty();
+        try (HealingNode restored = restoreLike(node, backup, target)) {
+            restored.assertEquals(cluster.leader);
+        }
+    }
+
+    static Stream<Arguments> corruptionsAndBackups() {
+        List<Arguments> cases = new ArrayList<>();
+        for (LostStart lostStart : LostStart.values()) {
+            for (LostEnd lostEnd : LostEnd.values()) {
+                for (int lastOfBackup = 1; lastOfBackup <= 3; lastOfBackup++) {
+                    cases.add(Arguments.of(lostEnd, lostStart, lastOfBackup));
+                }
+            }
+        }
+        return cases.stream();
+    }
+
+    @ParameterizedTest
+    @MethodSource("corruptionsAndBackups")
+    void healedNode_continuesTheTarget(LostEnd lostEnd, LostStart lostStart, int lastOfBackup)
+            throws IOException {
+        fill("größe", lastOfBackup);
+        corrupt(lostEnd, lostStart);
+        heal();
+
+        assertNextBackupRestores();
+    }
+
+    @Test
+    void healedNode_continuesTheTarget_afterTheLastEventsOfTheBackupHaveExpired()
+            throws IOException {
+        fill("session", 2);
+        corrupt(LostEnd.FILE, LostStart.FILE);
+        heal();
+        cluster.eraseAndTrim();
+        node.seal();
+        node.compact();
+
+        assertNextBackupRestores();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void halfHealedNode_continuesTheTarget(int lastOfBackup) throws IOException {
+        fill("größe", lastOfBackup);
+        corrupt(LostEnd.FILE, LostStart.FILE);
+        node.cutOffByFile = TestStore.dataFile(2);
+        assertThat(node.healFrom(cluster.leader)).isNotEmpty();
+
+        backUp(node, target);
+
+        node.cutOffByFile = null;
+        node.restart();
+        heal();
+        assertNextBackupRestores();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void repair_losesNoIntactEvent_andSucceedsWithANewBackup(LostStart lostStart)
+            throws IOException {
+        fill("größe", 3);
+        corrupt(LostEnd.FILE, lostStart);
+        heal();
+        MemoryDevice continued = target.copy();
+        backUp(node, continued);
+        node.close();
+
+        for (int segment : List.of(1, 2)) {
+            int lastEvent = node.offsetOf(segment, payloadsIn(node, segment).getLast());
+            for (int offset : List.of(0, SegmentHeader.LENGTH_BYTES, lastEvent)) {
+                assertRepairKeepsIntactEvents(segment, offset);
+                assertRepairs(segment, offset, continued);
+            }
+        }
+    }
+
+    private void assertRepairKeepsIntactEvents(int segment, int offset) throws IOException {
+        try (HealingNode copy = node.copy()) {
+            copy.flip(segment, offset);
+            List<String> intact = payloadsIn(copy, 1, 2);
+
+            var _ = repair(copy, target);
+
+            assertThat(payloadsIn(copy, 1, 2))
+                    .as("segment %d at offset %d", segment, offset)
+                    .containsAll(intact)
+                    .doesNotHaveDuplicates();
+        }
+    }
+
+    private void assertRepairs(int segment, int offset, MemoryDevice from) throws IOException {
+        try (HealingNode copy = node.copy()) {
+            copy.flip(segment, offset);
+
+            assertThat(repair(copy, from).lost()).isEmpty();
+
+            start(copy);
+            copy.assertEquals(cluster.leader);
+        }
+    }
+
+    private static List<String> payloadsIn(HealingNode of, int... segments) throws IOException {
+        List<String> payloads = new ArrayList<>();
+        for (int segment : segments) {
+            String bytes = new String(of.storedBytes(segment), StandardCharsets.ISO_8859_1);
+            PAYLOAD.matcher(bytes).results().map(MatchResult::group).forEach(payloads::add);
+        }
+        return payloads;
+    }
+}
