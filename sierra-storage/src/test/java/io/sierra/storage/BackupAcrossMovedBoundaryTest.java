@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -35,6 +35,7 @@ final class BackupAcrossMovedBoundaryTest {
     private final HealingCluster cluster = new HealingCluster();
     private final HealingNode node = cluster.follower;
     private final MemoryDevice target = new MemoryDevice();
+    private int usedPartitions = HealingNode.PARTITIONS;
 
     BackupAcrossMovedBoundaryTest() throws IOException {}
 
@@ -57,7 +58,7 @@ final class BackupAcrossMovedBoundaryTest {
 
     private void append(String stream, String prefix) throws IOException {
         for (int i = 0; i < 9; i++) {
-            cluster.append(i % HealingNode.PARTITIONS, stream, prefix + " " + i);
+            cluster.append(i % usedPartitions, stream, prefix + " " + i);
         }
         cluster.persistCommits();
     }
@@ -135,10 +136,18 @@ final class BackupAcrossMovedBoundaryTest {
         assertNextBackupRestores();
     }
 
+    /** With one partition, entries move only to the later segment. */
     @ParameterizedTest
-    @EnumSource
-    void repair_losesNoIntactEvent_andSucceedsWithANewBackup(LostStart lostStart)
+    @CsvSource({
+        "CHECKPOINT, 3",
+        "FIRST_SECTORS, 3",
+        "CHECKPOINT_AND_LATER_SECTORS, 3",
+        "FILE, 3",
+        "FILE, 1"
+    })
+    void repair_losesNoIntactEvent_andSucceedsWithANewBackup(LostStart lostStart, int partitions)
             throws IOException {
+        usedPartitions = partitions;
         fill("größe", 3);
         corrupt(LostEnd.FILE, lostStart);
         heal();
