@@ -2,14 +2,20 @@ package io.sierra.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.storage.age.SegmentAges;
+import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -104,6 +110,35 @@ final class HealingBoundaryTest {
         lostStart.apply(node, 2);
 
         assertHealsWithoutIndexes();
+    }
+
+    @Test
+    void movedEvents_doNotAgeEarly_althoughTheOldTimesAreCached() throws IOException {
+        for (int segment = 0; segment <= 3; segment++) {
+            node.nowMillis += TimeUnit.HOURS.toMillis(20);
+            for (int i = 0; i < 18; i++) {
+                cluster.append(i % 2, "event " + i);
+            }
+            cluster.persistCommits();
+            node.seal();
+        }
+        // Segment 2 was created 40 hours ago, but its events are only 20 hours old.
+        Duration age = Duration.ofHours(30);
+        SegmentAges ages =
+                new SegmentAges(node.store, node.disk, () -> Instant.ofEpochMilli(node.nowMillis));
+        assertThat(ages.agedEnd(1, age)).isEqualTo(18);
+
+        try (HealingNode healed = node.copy()) {
+            LostEnd.FILE.apply(healed, 1);
+            LostStart.FILE.apply(healed, 2);
+            IndexCorrupter.deleteAll(healed.disk);
+            healed.start();
+            assertThat(healed.healFrom(cluster.leader)).isEmpty();
+            AtomicFile.write(node.disk, TestStore.dataFile(2), healed.storedBytes(2));
+        }
+
+        assertThat(ages.agedEnd(1, age)).isLessThanOrEqualTo(18);
+        assertThat(ages.agedEnd(1, age)).isEqualTo(9);
     }
 
     static LongStream seeds() {

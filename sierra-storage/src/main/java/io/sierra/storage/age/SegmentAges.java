@@ -55,11 +55,17 @@ public final class SegmentAges {
     /** A segment with a trusted creation time, and the previous such segment. */
     private static final class SegmentStart {
         final SegmentId segment;
+        final long headerMillis;
         final long millis;
         final @Nullable SegmentStart previous;
 
-        SegmentStart(SegmentId segment, long millis, @Nullable SegmentStart previous) {
+        SegmentStart(
+                SegmentId segment,
+                long headerMillis,
+                long millis,
+                @Nullable SegmentStart previous) {
             this.segment = segment;
+            this.headerMillis = headerMillis;
             this.millis = millis;
             this.previous = previous;
         }
@@ -153,7 +159,7 @@ public final class SegmentAges {
             List<Checkpoint.Position> positions =
                     now - start.millis >= age.toMillis() ? checkpointOf(start.segment) : null;
             if (positions != null) {
-                return endIn(positions, partitionId);
+                return forgetIfReplaced(start) ? 0 : endIn(positions, partitionId);
             }
         }
         return 0;
@@ -173,11 +179,11 @@ public final class SegmentAges {
             SegmentId segment = bucket.archive().segment(number);
             Long header = headerMillis(segment);
             long millis = header == null ? Long.MAX_VALUE : notes.beginOf(bucketId, number, header);
-            if (millis > notes.checkedMillis()) {
+            if (header == null || millis > notes.checkedMillis()) {
                 continue; // may count later, so the history ends here
             }
             if (newest == null || millis >= newest.millis) {
-                newest = new SegmentStart(segment, millis, newest);
+                newest = new SegmentStart(segment, header, millis, newest);
             }
             if (known.segments == number) {
                 known = new History(notes.untrusted(), number + 1, newest);
@@ -187,20 +193,40 @@ public final class SegmentAges {
         return newest;
     }
 
-    /** Returns the creation time in a segment's header, or null if the header is corrupt. */
+    /**
+     * Returns true if the cached creation time was outdated. Healing can move a segment's start,
+     * and then gives the segment a later time.
+     */
+    private boolean forgetIfReplaced(SegmentStart start) throws IOException {
+        Long current = readHeaderMillis(start.segment);
+        if (current == null || current == start.headerMillis) {
+            return false;
+        }
+        headerMillis.remove(start.segment);
+        histories.remove(start.segment.bucketId());
+        return true;
+    }
+
+    /** Like {@link #readHeaderMillis}, but cached. */
     private @Nullable Long headerMillis(SegmentId segment) throws IOException {
         Long millis = headerMillis.get(segment);
         if (millis == null) {
-            try (DeviceFile file = device.openForReading(segment.dataFile())) {
-                millis =
-                        TimeUnit.NANOSECONDS.toMillis(
-                                SegmentHeader.read(file, segment).createdAtNanos());
-            } catch (CorruptSegmentException | NoSuchFileException _) {
-                return null;
+            millis = readHeaderMillis(segment);
+            if (millis != null) {
+                headerMillis.put(segment, millis);
             }
-            headerMillis.put(segment, millis);
         }
         return millis;
+    }
+
+    /** Returns the creation time in a segment's header, or null if the header is corrupt. */
+    private @Nullable Long readHeaderMillis(SegmentId segment) throws IOException {
+        try (DeviceFile file = device.openForReading(segment.dataFile())) {
+            return TimeUnit.NANOSECONDS.toMillis(
+                    SegmentHeader.read(file, segment).createdAtNanos());
+        } catch (CorruptSegmentException | NoSuchFileException _) {
+            return null;
+        }
     }
 
     /** Returns the positions in a segment's checkpoint, or null if the checkpoint is corrupt. */
