@@ -130,6 +130,7 @@ final class FeedWorkersRandomTest {
             }
             OutageScenario outage = new OutageScenario(nodes, connectWhenReady(port), 0);
             outage.allowsRepeats = true;
+            outage.allowsTimeouts = true;
             outage.join();
             outage.fail(3);
             for (int i = count - 1; i >= 0; i--) {

@@ -46,6 +46,12 @@ final class OutageScenario {
     /** True in a cluster with release 0.6.0, which ignores the acknowledgement of a newer retry. */
     boolean allowsRepeats;
 
+    /** True if the member timeout is so short that the subscriber can exceed it under load. */
+    boolean allowsTimeouts;
+
+    /** Whether an acknowledgement has found that the subscription has ended. */
+    private boolean hasEnded;
+
     /** The subscriber must be connected to the first node. */
     OutageScenario(List<FeedClient> nodes, FeedClient subscriber, long seed) {
         this.nodes = nodes;
@@ -66,11 +72,12 @@ final class OutageScenario {
     void resubscribe(FeedClient connection) throws IOException {
         subscriber.close();
         subscriber = connection;
-        skippedThrough.clear();
         subscribe();
     }
 
     private void subscribe() throws IOException {
+        skippedThrough.clear();
+        hasEnded = false;
         subscription =
                 subscriber
                         .run(
@@ -114,6 +121,7 @@ final class OutageScenario {
         isOutage = false;
         workUntilHandled("");
         round();
+        assertThat(hasEnded).as("the subscription has ended without a reason").isFalse();
         assertThat(handled).isEqualTo(appended);
     }
 
@@ -177,8 +185,11 @@ final class OutageScenario {
             pushes.add(push.elements());
         }
         for (List<RespReply> push : pushes) {
-            assertThat(push.getFirst().text()).as("%s", push).isNotEqualTo("error");
-            if (push.getFirst().text().equals("message")) {
+            if (push.getFirst().text().equals("error")) {
+                assertThat(allowsTimeouts).as("%s", push).isTrue();
+                assertThat(push.getLast().text()).startsWith("TIMEOUT ");
+                subscribe();
+            } else if (push.getFirst().text().equals("message") && !hasEnded) {
                 onPush(
                         push.get(2).number(),
                         push.get(3).get("stream_id").text(),
@@ -189,22 +200,24 @@ final class OutageScenario {
     }
 
     private void onPush(long cursor, String stream, long version) throws IOException {
-        FeedClient node = nodes.getFirst();
         if (cursor <= skippedThrough.getOrDefault(stream, -1L) || handle(stream, version)) {
-            node.run("EACK", subscription, cursor);
+            var _ = acknowledge(cursor);
         } else {
-            skippedThrough.put(
-                    stream,
-                    node.run(
-                                    "EACK",
-                                    subscription,
-                                    cursor,
-                                    "REJECT",
-                                    "down",
-                                    "DELAY",
-                                    random.nextInt(20))
-                            .number());
+            RespReply reply = acknowledge(cursor, "REJECT", "down", "DELAY", random.nextInt(20));
+            if (!hasEnded) {
+                skippedThrough.put(stream, reply.number());
+            }
         }
+    }
+
+    /** If the subscription has ended, a later round checks the reason in the error push. */
+    private RespReply acknowledge(long cursor, Object... options) throws IOException {
+        Stream<Object> command = Stream.of("EACK", subscription, cursor);
+        RespReply reply =
+                nodes.getFirst().call(Stream.concat(command, Stream.of(options)).toArray());
+        hasEnded = allowsTimeouts && reply.isError() && reply.text().startsWith("NOTFOUND ");
+        assertThat(reply.isError() && !hasEnded).as("%s", reply).isFalse();
+        return reply;
     }
 
     private boolean handle(String stream, long version) {
