@@ -22,6 +22,7 @@ import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.FrameKind;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.SampledTest;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the cases of healing that {@link HealingSweepTest} does not reach. */
@@ -285,6 +287,27 @@ final class HealingTest {
         assertHeals();
         node.moveToColdStorage();
         assertThat(node.coldPathOf(1)).isPresent();
+    }
+
+    /** The scrub skips cold storage, and no read meets a frame without events. */
+    @ParameterizedTest
+    @EnumSource(names = {"TERM_START", "CHECKPOINT"})
+    void coldFrameWithoutEvents_healsAfterAReindex(FrameKind kind) throws IOException {
+        cluster.fill(45, random);
+        FrameScanner scanner = new FrameScanner(node.disk);
+        FrameScanner.Frame frame =
+                scanner.of(scanner.segments(0).get(1)).stream()
+                        .filter(each -> each.kind() == kind)
+                        .findFirst()
+                        .orElseThrow();
+        node.moveToColdStorage();
+        node.close();
+        node.flip(1, Math.toIntExact(frame.start()));
+
+        var _ = TestStore.reindex(node.disk);
+        node.start();
+
+        assertHeals();
     }
 
     @ParameterizedTest

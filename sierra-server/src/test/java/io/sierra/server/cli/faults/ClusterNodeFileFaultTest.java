@@ -175,6 +175,10 @@ final class ClusterNodeFileFaultTest {
                 cluster.stop(FAULTY);
                 var _ = operator.deleteAdvisedFiles(problem);
                 startFaultyNode();
+            } else if (Operator.reportsCorruptColdSegment(problem)) {
+                cluster.stop(FAULTY);
+                var _ = operator.run("reindex");
+                startFaultyNode();
             } else {
                 Thread.sleep(100);
             }

@@ -21,12 +21,23 @@ record Operator(Path home, Path data) {
                     "(/\\S+) is corrupt: (stop the server and |the server ignores the file, and you"
                             + " can )?delete");
 
+    private static final Pattern CORRUPT_SEGMENT =
+            Pattern.compile("corrupt: (/\\S+data\\.evts) at ");
+
     CommandLineResult run(String command, String... options) {
         return CommandLineResult.onStore(home, data.toString(), command, options);
     }
 
     static boolean advisesDeletion(String message) {
         return DELETE.matcher(message).find();
+    }
+
+    /** Returns true if {@code verify} has found corruption that the scrub skips. */
+    static boolean reportsCorruptColdSegment(String message) {
+        return CORRUPT_SEGMENT
+                .matcher(message)
+                .results()
+                .anyMatch(finding -> Files.isSymbolicLink(Path.of(finding.group(1))));
     }
 
     /** Deletes the files that a message names for deletion; returns false if there are none. */
