@@ -8,9 +8,11 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.backup.internal.IdFile;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.Reindex;
 import io.sierra.storage.bucket.internal.ArchiveTiming;
 import io.sierra.storage.bucket.internal.BucketSwap;
 import io.sierra.storage.catalogue.Catalogue;
+import io.sierra.storage.healing.internal.StoreHealer;
 import io.sierra.storage.healing.internal.StoreSurvey;
 import io.sierra.storage.internal.BulkWriteRule;
 import io.sierra.storage.internal.HealingStatus.Problem;
@@ -291,7 +293,7 @@ final class HealingTest {
 
     /** The scrub skips cold storage, and no read meets a frame without events. */
     @ParameterizedTest
-    @EnumSource(names = {"TERM_START", "CHECKPOINT"})
+    @EnumSource(names = {"TERM_START", "CHECKPOINT", "REPLICAS"})
     void coldFrameWithoutEvents_healsAfterAReindex(FrameKind kind) throws IOException {
         cluster.fill(45, random);
         FrameScanner scanner = new FrameScanner(node.disk);
@@ -304,7 +306,11 @@ final class HealingTest {
         node.close();
         node.flip(1, Math.toIntExact(frame.start()));
 
-        var _ = TestStore.reindex(node.disk);
+        try (Reindex reindex =
+                new Reindex(node.disk, MetaFile.read(node.disk).storeId(), 0, List.of(0, 1, 2))) {
+            reindex.rebuild(1);
+            StoreHealer.healAtStartup(node.disk, 0, reindex.corruptSegments());
+        }
         node.start();
 
         assertHeals();

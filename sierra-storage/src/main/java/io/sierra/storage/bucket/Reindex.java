@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.index.IndexFiles;
 import io.sierra.storage.index.SegmentRange;
@@ -13,6 +14,7 @@ import java.time.InstantSource;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -32,6 +34,7 @@ public final class Reindex implements AutoCloseable {
     private final MappingCache mappings;
     private final BucketFiles files;
     private final DamageNotes notes;
+    private final SealedSegmentReplayer replayer;
     private final IndexFiles indexes;
 
     /** Starts to reindex a bucket with the given partitions, and deletes its catalogue. */
@@ -62,12 +65,8 @@ public final class Reindex implements AutoCloseable {
                         FeatureGate.OPEN,
                         new SecureRandom(),
                         /* eraseDelayMillis= */ 0);
-        indexes =
-                new IndexFiles(
-                        device,
-                        mappings,
-                        SegmentId.bucketDirectory(bucketId),
-                        new SealedSegmentReplayer(files, bucketId, logs, notes, observer));
+        replayer = new SealedSegmentReplayer(files, bucketId, logs, notes, observer);
+        indexes = new IndexFiles(device, mappings, SegmentId.bucketDirectory(bucketId), replayer);
 
         Catalogue.delete(device, bucketId);
         this.device = device;
@@ -119,6 +118,12 @@ public final class Reindex implements AutoCloseable {
             }
         });
         return damages;
+    }
+
+    /** Returns the rebuilt segments that have corrupt frames, even if no entry is lost. */
+    @Internal
+    public Set<Integer> corruptSegments() {
+        return replayer.corruptSegments();
     }
 
     @Override

@@ -23,8 +23,10 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,6 +48,7 @@ final class SealedSegmentReplayer implements SegmentEvents {
     private final Map<Integer, PartitionLog> logs;
     private final DamageNotes notes;
     private final Consumer<UnconfirmedEntry> observer;
+    private final Set<Integer> corruptSegments = ConcurrentHashMap.newKeySet();
 
     SealedSegmentReplayer(
             BucketFiles files, int bucketId, Map<Integer, PartitionLog> logs, DamageNotes notes) {
@@ -64,6 +67,11 @@ final class SealedSegmentReplayer implements SegmentEvents {
         this.bucketId = bucketId;
         this.logs = logs;
         this.notes = notes;
+    }
+
+    /** Returns the segments in which a replay has met corrupt frames, even without a loss. */
+    Set<Integer> corruptSegments() {
+        return Set.copyOf(corruptSegments);
     }
 
     @Override
@@ -316,6 +324,7 @@ final class SealedSegmentReplayer implements SegmentEvents {
         @Override
         public void onDamage(DamagedRange damage) {
             LOG.error("corruption detected: {}", damage.problem());
+            corruptSegments.add(damage.segmentNumber());
         }
 
         /**

@@ -16,6 +16,7 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SampledTest;
+import io.sierra.testing.SystemTest;
 import io.sierra.testing.TestPorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,6 +33,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -116,6 +118,24 @@ final class ClusterNodeFileFaultTest {
                         "DELETE buckets/00001")
                 .stream()
                 .map(fault -> dynamicTest(fault.toString(), () -> survive(fault)));
+    }
+
+    /** The scrub skips cold storage. */
+    @Test
+    @SystemTest
+    void reindex_leavesACorruptColdSegmentToHealing() throws Exception {
+        String cold = "buckets/00001/segments/0000000000/data.evts";
+        assertThat(data.resolve(cold)).isSymbolicLink();
+        int middle = Math.toIntExact(Files.size(data.resolve(cold)) / 2);
+        new FileFault(FileFault.Kind.FLIP, cold, middle * Byte.SIZE).apply(data, snapshot);
+
+        var _ = operator.run("reindex");
+
+        assertThat(data.resolve("buckets/00001/healing.json")).content().contains("{\"0\":[]}");
+        cluster.start(0);
+        cluster.start(2);
+        startFaultyNode();
+        RealCluster.await("the segment has healed", () -> operator.run("verify").exitCode() == 0);
     }
 
     private void survive(FileFault fault) throws Exception {

@@ -13,6 +13,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -85,7 +86,26 @@ final class HealingLog {
     }
 
     private static String pathIn(HealableBucket bucket) {
-        return SegmentId.bucketDirectory(bucket.store().bucketId()) + "/healing.json";
+        return pathIn(bucket.store().bucketId());
+    }
+
+    private static String pathIn(int bucketId) {
+        return SegmentId.bucketDirectory(bucketId) + "/healing.json";
+    }
+
+    /** Adds unfinished segments to the file of a closed store. */
+    static void addSegments(Device device, int bucketId, Set<Integer> added) throws IOException {
+        String path = pathIn(bucketId);
+        Contents before =
+                device.exists(path)
+                        ? Json.MAPPER.readValue(ChecksummedFile.read(device, path), Contents.class)
+                        : new Contents(Map.of(), List.of());
+        Map<Integer, List<Integer>> segments = new TreeMap<>(before.segments);
+        added.forEach(segment -> segments.putIfAbsent(segment, List.of()));
+        ChecksummedFile.write(
+                device,
+                path,
+                Json.MAPPER.writeValueAsBytes(new Contents(segments, before.rewrites)));
     }
 
     /** Reads the file without repairing it. Any thread. */

@@ -5,6 +5,7 @@ import io.sierra.storage.bucket.HealableBucket;
 import io.sierra.storage.internal.HealingStatus;
 import io.sierra.storage.internal.HealingStatus.Problem;
 import io.sierra.storage.internal.HealingStatus.Remedy;
+import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -46,6 +47,14 @@ public final class StoreHealer {
      */
     public static boolean hasUnfinishedSegments(HealableBucket bucket) throws IOException {
         return HealingLog.hasUnfinishedSegments(bucket);
+    }
+
+    /** Makes a stopped replica heal segments after its next start, even those in cold storage. */
+    public static void healAtStartup(Device device, int bucketId, Set<Integer> segments)
+            throws IOException {
+        if (!segments.isEmpty()) {
+            HealingLog.addSegments(device, bucketId, segments);
+        }
     }
 
     /** Schedules a check of a segment for corruption. */

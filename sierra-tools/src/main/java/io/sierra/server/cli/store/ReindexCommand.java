@@ -4,16 +4,20 @@ import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.tool.Progress;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
+import io.sierra.storage.Features;
 import io.sierra.storage.bucket.Reindex;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.healing.internal.StoreHealer;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -126,8 +130,25 @@ final class ReindexCommand extends StoreCommand {
                 }
                 reindex.finish();
                 offlineReasons.putAll(reindex.damages());
+                if (store.meta().features().contains(Features.REPLICAS)) {
+                    StoreHealer.healAtStartup(
+                            store.device(),
+                            bucket.getKey(),
+                            corruptSegments(store, bucket.getValue(), reindex));
+                }
             }
         }
         return offlineReasons;
+    }
+
+    private static Set<Integer> corruptSegments(
+            StoreFiles store, List<SegmentFile> rebuilt, Reindex reindex) throws IOException {
+        Set<Integer> corrupt = new TreeSet<>(reindex.corruptSegments());
+        for (SegmentFile segment : rebuilt) {
+            if (store.headerDamage(segment.id()) != null) {
+                corrupt.add(segment.id().segmentNumber());
+            }
+        }
+        return corrupt;
     }
 }
