@@ -11,6 +11,7 @@ import io.sierra.storage.deadline.internal.DeadlineOptions;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.ConcurrentCloser;
+import io.sierra.testing.LoadAwareDeadline;
 import io.sierra.testing.TestPorts;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -19,7 +20,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
@@ -224,9 +224,9 @@ public final class RealCluster implements AutoCloseable {
 
     public static <T, X extends Exception> void awaitValue(
             String what, Probe<T, X> probe, T expected) throws X, InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
+        LoadAwareDeadline deadline = new LoadAwareDeadline(LIMIT_SECONDS);
         for (T actual = probe.read(); !expected.equals(actual); actual = probe.read()) {
-            if (System.nanoTime() - end > 0) {
+            if (deadline.isExpired()) {
                 throw new AssertionError(
                         "expected %s to become %s, but got %s".formatted(what, expected, actual));
             }
