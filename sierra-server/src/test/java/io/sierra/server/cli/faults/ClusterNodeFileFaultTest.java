@@ -3,6 +3,7 @@ package io.sierra.server.cli.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.ScrubOptions;
 import io.sierra.cluster.membership.Resize;
 import io.sierra.cluster.membership.internal.LostDisks;
@@ -78,6 +79,7 @@ final class ClusterNodeFileFaultTest {
         cluster.startAll();
         try (RespClient client = cluster.connect(FAULTY)) {
             workload.writeOldEvents(client);
+            awaitCompactionOnAllNodes();
             FeatureWorkload.moveToColdStorage(cluster.node(FAULTY), data, live.resolve("cold"));
         }
         cluster.close();
@@ -91,6 +93,20 @@ final class ClusterNodeFileFaultTest {
         cluster.close();
         addFilesOfPastOperations();
         snapshot = new DirectorySnapshot(live, home);
+    }
+
+    /** Healing waits for a donor's compaction if the lost segment had the tombstones (rule R4). */
+    private void awaitCompactionOnAllNodes() throws InterruptedException {
+        for (int index = 0; index < NODES; index++) {
+            LocalNode node = cluster.node(index);
+            for (int id = 0; id < FeatureWorkload.STORE.partitioning().partitionCount(); id++) {
+                int partition = id;
+                long end = cluster.node(FAULTY).reader().watermark(partition);
+                RealCluster.await(
+                        "the node has all events", () -> node.reader().watermark(partition) >= end);
+            }
+            RealCluster.await("compaction has ended", () -> node.eraseStatus().waiting() == 0);
+        }
     }
 
     private void addFilesOfPastOperations() throws IOException {
