@@ -143,11 +143,30 @@ list_skips() {
   done
 }
 
-# Prints the skips and the results, and fails unless every selected check has a result and none has failed.
+# Prints the first failed tests and Maven errors, or else the end of the output.
+show_failure() { # check
+  local log=$logs/$1.log
+  printf '\n== Failure of %s\n' "$1"
+  grep --text --extended-regexp --max-count=4 --after-context=8 '^(FAILED:|\[ERROR\]) .' "$log" || tail --lines=30 "$log"
+}
+
+# Repeats the failures, because a CI service may keep only the end of a long run's output.
+show_failures() {
+  local name
+  for name in "${checks[@]}"; do
+    if has_failed "$name"; then
+      show_failure "$name" | cut -c 1-300
+    fi
+  done
+}
+
+# Prints the skips, the failures and the results, and fails unless every selected check has a result and none has failed.
 summarize() {
   local name skips passed=0 failed=()
   skips=$(list_skips)
-  printf '\n== Skipped\n%s\n\n== Results after %d s\n' "${skips:-nothing}" "$SECONDS"
+  printf '\n== Skipped\n%s\n' "${skips:-nothing}"
+  show_failures
+  printf '\n== Results after %d s\n' "$SECONDS"
   for name in "${checks[@]}"; do
     is_selected "$name" || continue
     [ -f "$work/$name.result" ] || echo "FAILED to run" >"$work/$name.result"

@@ -104,6 +104,21 @@ class ChecksTest(unittest.TestCase):
         self.assertLess(self.output.index("code: FAILED with exit code 3"), self.output.index("ran pages"))
         self.assertEqual(self.run_checks(), ["always", "code"])
 
+    def test_summary_repeats_a_failed_test_or_a_maven_error(self):
+        for error in ("FAILED: OrderTest#größe", "[ERROR] Order.java:[1,1] cannot find symbol"):
+            with self.subTest(error):
+                self.run_checks("code", "pages", ON_code=f"seq 500; echo '{error}'; seq 500; false", status=1)
+                summary = self.output.partition("== Skipped")[2]
+                self.assertIn(f"== Failure of code\n{error}\n1\n", summary)
+                self.assertNotIn("\n500\n", summary)
+                self.assertNotIn("Failure of pages", summary)
+
+    def test_summary_repeats_the_end_of_any_other_failure(self):
+        self.run_checks(ON_code="seq 500; false", status=1)
+        summary = self.output.partition("== Failure of code\n")[2]
+        self.assertIn("\n499\n500\n", summary)
+        self.assertNotIn("\n400\n", summary)
+
     def test_failure_removes_an_earlier_pass(self):
         self.run_checks()
         self.assertEqual(self.run_checks("--all", ON_code="false", status=1), ALL)
