@@ -140,7 +140,7 @@ final class ClusterNodeFileFaultTest {
     @Test
     @SystemTest
     void reindex_leavesACorruptColdSegmentToHealing() throws Exception {
-        String cold = "buckets/00001/segments/0000000000/data.evts";
+        String cold = FeatureWorkload.FIRST_COLD_SEGMENTS.get(1);
         assertThat(data.resolve(cold)).isSymbolicLink();
         int middle = Math.toIntExact(Files.size(data.resolve(cold)) / 2);
         new FileFault(FileFault.Kind.FLIP, cold, middle * Byte.SIZE).apply(data, snapshot);

@@ -36,6 +36,12 @@ final class FeatureWorkload {
     /** Compacts immediately. With {@link #STORE}, tombstones stay pending. */
     static final StoreOptions COMPACTING_STORE = STORE.withEraseDelayMillis(0);
 
+    /** By bucket id. The first segment of bucket 0 stays local, because it holds the users. */
+    static final List<String> FIRST_COLD_SEGMENTS =
+            List.of(
+                    "buckets/00000/segments/0000000001/data.evts",
+                    "buckets/00001/segments/0000000000/data.evts");
+
     /** A tag of each partition. */
     private static final List<String> TAGS = List.of("a", "e", "d", "f");
 
@@ -68,8 +74,9 @@ final class FeatureWorkload {
         await("compaction has ended", () -> node.eraseStatus().waiting() == 0);
         await("compression has ended", () -> node.compressionStatus().pendingSegments() == 0);
         node.startArchive(coldStorage(cold), Duration.ZERO);
-        Path first = data.resolve("buckets/00000/segments/0000000001/data.evts");
-        await("segments are in cold storage", () -> Files.isSymbolicLink(first));
+        for (String segment : FIRST_COLD_SEGMENTS) {
+            await(segment + " is cold", () -> Files.isSymbolicLink(data.resolve(segment)));
+        }
     }
 
     /** Copies a segment to cold storage, and leaves the copy in its grace period. */
