@@ -10,6 +10,7 @@ import io.sierra.storage.HealingBoundaryTest.LostEnd;
 import io.sierra.storage.HealingBoundaryTest.LostStart;
 import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -162,6 +164,34 @@ final class BackupAcrossMovedBoundaryTest {
                 assertRepairs(segment, offset, continued);
             }
         }
+    }
+
+    /** A compacted copy is used only if the store has the last entries of the copy's backup. */
+    @ParameterizedTest
+    @EnumSource
+    void compactedCopy_repairs_afterTheLastEntriesOfItsBackupHaveMoved(LostStart lostStart)
+            throws IOException {
+        append("session", "expired");
+        append("größe", "kept");
+        cluster.eraseAndTrim();
+        node.seal();
+        node.compact();
+        append("größe", "last of 1");
+        node.seal();
+        append("größe", "first of 2");
+        backUp(node, target);
+        append("größe", "last of 2");
+        node.seal();
+        corrupt(LostEnd.FILE, lostStart);
+        heal();
+        node.close();
+        node.disk.delete(TestStore.dataFile(0));
+
+        RepairPlan plan = repair(node, target);
+
+        assertThat(plan.lost()).as("%s", plan.problems()).isEmpty();
+        start(node);
+        node.assertEquals(cluster.leader);
     }
 
     private void assertRepairKeepsIntactEvents(int segment, int offset) throws IOException {

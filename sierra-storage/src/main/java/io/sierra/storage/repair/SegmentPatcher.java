@@ -343,9 +343,9 @@ final class SegmentPatcher {
 
     /** Returns true if the segments have the copy's last entry of each partition, at any offset. */
     private boolean hasLogEndsOf(SegmentCopy copy, List<SegmentFile> segments) throws IOException {
-        List<SegmentFile> fromCopy = segments.subList(copy.segmentNumber(), segments.size());
+        int number = copy.segmentNumber();
         LogWalk walk = new LogWalk(view.partitionIds(copy.bucketId()), new LogWalk.Listener() {});
-        try (FrameWalk frames = backups.orElseThrow().walk(copy, fromCopy.getFirst().id())) {
+        try (FrameWalk frames = backups.orElseThrow().walk(copy, segments.get(number).id())) {
             walk.read(frames);
         }
         Map<Integer, EntrySearch.Entry> ends = new HashMap<>();
@@ -358,7 +358,7 @@ final class SegmentPatcher {
                     new EntrySearch.Entry(
                             end.lastLogIndex(), end.digest(), /* mayBeAbsent= */ false));
         }
-        return !ends.isEmpty() && new EntrySearch(view, ends).findsAllIn(fromCopy);
+        return !ends.isEmpty() && new EntrySearch(view, ends).findsAllAround(segments, number);
     }
 
     /** Returns the last segment that the backups have of a missing bucket. */

@@ -57,7 +57,7 @@ public final class EntrySearch {
     }
 
     /** Returns true if the segments account for all entries. Reads no further than necessary. */
-    public boolean findsAllIn(List<SegmentFile> segments) throws IOException {
+    private boolean findsAllIn(List<SegmentFile> segments) throws IOException {
         for (SegmentFile segment : segments) {
             if (wanted.isEmpty()) {
                 break;
