@@ -12,6 +12,7 @@ import io.sierra.storage.bucket.Reindex;
 import io.sierra.storage.bucket.internal.ArchiveTiming;
 import io.sierra.storage.bucket.internal.BucketSwap;
 import io.sierra.storage.catalogue.Catalogue;
+import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.healing.internal.StoreHealer;
 import io.sierra.storage.healing.internal.StoreSurvey;
 import io.sierra.storage.internal.BulkWriteRule;
@@ -25,6 +26,7 @@ import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameKind;
+import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
 import io.sierra.testing.SampledTest;
@@ -306,12 +308,37 @@ final class HealingTest {
         node.close();
         node.flip(1, Math.toIntExact(frame.start()));
 
+        reindexAndStart(1);
+
+        assertHeals();
+    }
+
+    private void reindexAndStart(int segment) throws IOException {
+        StoreFiles files = StoreFiles.of(node.disk, MetaFile.read(node.disk));
         try (Reindex reindex =
-                new Reindex(node.disk, MetaFile.read(node.disk).storeId(), 0, List.of(0, 1, 2))) {
-            reindex.rebuild(1);
-            StoreHealer.healAtStartup(node.disk, 0, reindex.corruptSegments());
+                new Reindex(node.disk, files.meta().storeId(), 0, files.partitionIds(0))) {
+            reindex.rebuild(segment);
+            StoreHealer.healAtStartup(files, 0, reindex.corruptSegments());
         }
         node.start();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "null", "{}", "{\"segments\":{\"0\":[9]},\"rewrites\":[]}"})
+    void reindex_replacesACorruptRecordOfHealing_andKeepsItsSegmentsUnfinished(String contents)
+            throws IOException {
+        appendThree();
+        node.corrupt(0, "second");
+        assertThat(node.healFrom()).isNotEmpty();
+        cluster.append(1, "later");
+        node.seal();
+        node.moveToColdStorage();
+        node.close();
+        node.flip(1, SegmentHeader.LENGTH_BYTES);
+        AtomicFile.write(
+                node.disk, "buckets/00000/healing.json", contents.getBytes(StandardCharsets.UTF_8));
+
+        reindexAndStart(1);
 
         assertHeals();
     }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.storage.bucket.HealableBucket;
+import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.UnreachableException;
 import io.sierra.storage.io.internal.ChecksummedFile;
@@ -11,11 +12,13 @@ import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,7 +34,7 @@ final class HealingLog {
     private final Device device;
     private final String path;
     private final InstantSource clock;
-    private Contents contents = new Contents(Map.of(), List.of());
+    private Contents contents = Contents.EMPTY;
 
     /** Holder that loads Jackson only after corruption, to keep startup fast. */
     private static final class Json {
@@ -45,43 +48,62 @@ final class HealingLog {
     private record Contents(
             @JsonProperty("segments") Map<Integer, List<Integer>> segments,
             @JsonProperty("rewrites") List<Rewrite> rewrites) {
+        static final Contents EMPTY = new Contents(Map.of(), List.of());
+
         Contents {
             segments = new TreeMap<>(segments);
             rewrites = List.copyOf(rewrites);
         }
+
+        /**
+         * Replaces a corrupt file: any sealed segment of an offline partition may be unfinished.
+         */
+        static Contents assumed(Collection<Integer> offline, int sealedSegments) {
+            Map<Integer, List<Integer>> all = new TreeMap<>();
+            for (int number = 0; !offline.isEmpty() && number < sealedSegments; number++) {
+                all.put(number, List.copyOf(offline));
+            }
+            return new Contents(all, List.of());
+        }
     }
 
-    /** Reads the file. If it is corrupt, any segment of an offline partition may be unfinished. */
+    /** Reads the file, and replaces a corrupt file. */
     HealingLog(HealableBucket bucket) throws IOException {
         device = bucket.device();
         clock = bucket.files().clock();
         path = pathIn(bucket);
-        if (!device.exists(path)) {
+        Contents stored = read(device, path, bucket.partitionIds());
+        if (stored != null) {
+            contents = stored;
             return;
         }
+        List<Integer> offline =
+                bucket.partitionIds().stream()
+                        .filter(id -> bucket.store().damageOf(id) != null)
+                        .toList();
+        write(Contents.assumed(offline, bucket.openSegment().number()));
+    }
+
+    /** Returns null if the file is corrupt. */
+    private static @Nullable Contents read(Device device, String path, List<Integer> partitionIds)
+            throws IOException {
+        if (!device.exists(path)) {
+            return Contents.EMPTY;
+        }
         try {
-            contents = Json.MAPPER.readValue(ChecksummedFile.read(device, path), Contents.class);
-            if (contents == null
-                    || !contents.segments.values().stream()
-                            .allMatch(
-                                    ids -> ids != null && bucket.partitionIds().containsAll(ids))) {
+            Contents stored =
+                    Json.MAPPER.readValue(ChecksummedFile.read(device, path), Contents.class);
+            if (stored == null
+                    || !stored.segments.values().stream()
+                            .allMatch(ids -> ids != null && partitionIds.containsAll(ids))) {
                 throw new IOException("the file names no partitions of this bucket");
             }
+            return stored;
         } catch (UnreachableException e) {
             throw e; // no file descriptor is free
         } catch (IOException e) {
             LOG.warn("{} cannot be read: {}", device.describe(path), e.getMessage());
-            List<Integer> offline =
-                    bucket.partitionIds().stream()
-                            .filter(id -> bucket.store().damageOf(id) != null)
-                            .toList();
-            Map<Integer, List<Integer>> all = new TreeMap<>();
-            for (int number = 0;
-                    !offline.isEmpty() && number < bucket.openSegment().number();
-                    number++) {
-                all.put(number, offline);
-            }
-            write(new Contents(all, List.of()));
+            return null;
         }
     }
 
@@ -93,17 +115,20 @@ final class HealingLog {
         return SegmentId.bucketDirectory(bucketId) + "/healing.json";
     }
 
-    /** Adds unfinished segments to the file of a closed store. */
-    static void addSegments(Device device, int bucketId, Set<Integer> added) throws IOException {
+    /** Adds unfinished segments to the file of a closed store, and replaces a corrupt file. */
+    static void addSegments(StoreFiles store, int bucketId, Set<Integer> added) throws IOException {
         String path = pathIn(bucketId);
-        Contents before =
-                device.exists(path)
-                        ? Json.MAPPER.readValue(ChecksummedFile.read(device, path), Contents.class)
-                        : new Contents(Map.of(), List.of());
+        Contents before = read(store.device(), path, store.partitionIds(bucketId));
+        if (before == null) {
+            before =
+                    Contents.assumed(
+                            store.damageNotes(bucketId).keySet(),
+                            store.segments(bucketId).size() - 1);
+        }
         Map<Integer, List<Integer>> segments = new TreeMap<>(before.segments);
         added.forEach(segment -> segments.putIfAbsent(segment, List.of()));
         ChecksummedFile.write(
-                device,
+                store.device(),
                 path,
                 Json.MAPPER.writeValueAsBytes(new Contents(segments, before.rewrites)));
     }

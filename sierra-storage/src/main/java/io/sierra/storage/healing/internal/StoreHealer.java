@@ -2,10 +2,10 @@ package io.sierra.storage.healing.internal;
 
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.HealableBucket;
+import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.internal.HealingStatus;
 import io.sierra.storage.internal.HealingStatus.Problem;
 import io.sierra.storage.internal.HealingStatus.Remedy;
-import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -50,10 +50,10 @@ public final class StoreHealer {
     }
 
     /** Makes a stopped replica heal segments after its next start, even those in cold storage. */
-    public static void healAtStartup(Device device, int bucketId, Set<Integer> segments)
+    public static void healAtStartup(StoreFiles store, int bucketId, Set<Integer> segments)
             throws IOException {
         if (!segments.isEmpty()) {
-            HealingLog.addSegments(device, bucketId, segments);
+            HealingLog.addSegments(store, bucketId, segments);
         }
     }
 

@@ -132,7 +132,7 @@ final class ReindexCommand extends StoreCommand {
                 offlineReasons.putAll(reindex.damages());
                 if (store.meta().features().contains(Features.REPLICAS)) {
                     StoreHealer.healAtStartup(
-                            store.device(),
+                            store,
                             bucket.getKey(),
                             corruptSegments(store, bucket.getValue(), reindex));
                 }
