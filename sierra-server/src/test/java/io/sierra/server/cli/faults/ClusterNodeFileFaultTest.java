@@ -151,7 +151,7 @@ final class ClusterNodeFileFaultTest {
         cluster.start(0);
         cluster.start(2);
         startFaultyNode();
-        RealCluster.await("the segment has healed", () -> operator.run("verify").exitCode() == 0);
+        RealCluster.awaitValue("the node's problem", this::nextProblem, "");
     }
 
     private void survive(FileFault fault) throws Exception {
