@@ -4,15 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.DiskFaultInjector;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.SampledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -25,6 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * the corrupt entries. Nothing then shows which segment an entry was in.
  */
 @IntegrationTest
+@SampledTest
 final class HealingBoundaryTest {
     private static final int SECTOR_BYTES = 512;
 
@@ -110,6 +117,82 @@ final class HealingBoundaryTest {
         lostStart.apply(node, 2);
 
         assertHealsWithoutIndexes();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"CHECKPOINT", "FIRST_SECTORS", "CHECKPOINT_AND_LATER_SECTORS"})
+    void coldSegments_heal(LostStart lostStart) throws IOException {
+        cluster.fill(70, random);
+        node.moveToColdStorage();
+        assertThat(node.coldPathOf(2)).isPresent();
+        node.close();
+        LostEnd.LAST_SECTORS.apply(node, 1);
+        lostStart.apply(node, 2);
+
+        assertHealsWithoutIndexes();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void healing_continuesAfterAPowerLossAtAnyPoint(LostStart lostStart) throws IOException {
+        corruptBoundary(lostStart);
+        for (int operations : sampleOfHealing(DiskFaultInjector::count)) {
+            try (HealingNode copy = startCopy()) {
+                copy.device.faults().crashAfter(operations);
+                try {
+                    var _ = copy.healFrom(cluster.leader);
+                } catch (IOException e) {
+                    assertThat(copy.device.faults().isRunning()).as(e.toString()).isFalse();
+                }
+                copy.losePower(random);
+
+                assertThat(copy.healFrom(cluster.leader)).as("after %d", operations).isEmpty();
+                copy.assertEquals(cluster.leader);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void healing_continuesAfterTheDiskWasFullAtAnyWrite(LostStart lostStart) throws IOException {
+        corruptBoundary(lostStart);
+        for (int writes : sampleOfHealing(faults -> faults.count(Operation.WRITE))) {
+            try (HealingNode copy = startCopy()) {
+                DiskFaultInjector faults = copy.device.faults();
+                faults.runBefore(Operation.WRITE, writes, () -> {});
+                faults.runBefore(Operation.WRITE, 1, () -> copy.disk.setUsableBytes(0));
+                var _ = copy.healFrom(cluster.leader);
+                copy.disk.setUsableBytes(1L << 30);
+
+                assertThat(copy.healFrom(cluster.leader)).as("after %d", writes).isEmpty();
+                copy.assertEquals(cluster.leader);
+            }
+        }
+    }
+
+    private void corruptBoundary(LostStart lostStart) throws IOException {
+        cluster.fill(70, random);
+        node.close();
+        LostEnd.FILE.apply(node, 1);
+        lostStart.apply(node, 2);
+        IndexCorrupter.deleteAll(node.disk);
+    }
+
+    /** Returns a sample of the values that a counter of file operations takes during healing. */
+    private int[] sampleOfHealing(ToLongFunction<DiskFaultInjector> counter) throws IOException {
+        try (HealingNode trial = startCopy()) {
+            long before = counter.applyAsLong(trial.device.faults());
+            assertThat(trial.healFrom(cluster.leader)).isEmpty();
+            int count = Math.toIntExact(counter.applyAsLong(trial.device.faults()) - before);
+            return TestScale.sample(IntStream.range(0, count).toArray(), count / 4);
+        }
+    }
+
+    private HealingNode startCopy() throws IOException {
+        HealingNode copy = node.copy();
+        copy.start();
+        copy.settle();
+        return copy;
     }
 
     @Test
