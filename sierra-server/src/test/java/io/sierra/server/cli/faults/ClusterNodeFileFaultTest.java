@@ -34,9 +34,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DynamicTest;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * After any fault of one file on one of three nodes, no node returns a wrong reply. The node heals,
@@ -137,17 +138,23 @@ final class ClusterNodeFileFaultTest {
     }
 
     /** The scrub skips cold storage. */
-    @Test
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     @SystemTest
-    void reindex_leavesACorruptColdSegmentToHealing() throws Exception {
+    void reindex_leavesACorruptColdSegmentToHealing(boolean isRecordCorrupt) throws Exception {
         String cold = FeatureWorkload.FIRST_COLD_SEGMENTS.get(1);
         assertThat(data.resolve(cold)).isSymbolicLink();
         int middle = Math.toIntExact(Files.size(data.resolve(cold)) / 2);
         new FileFault(FileFault.Kind.FLIP, cold, middle * Byte.SIZE).apply(data, snapshot);
+        Path record = data.resolve("buckets/00001/healing.json");
+        if (isRecordCorrupt) {
+            Files.writeString(record, "größe");
+        }
 
-        var _ = operator.run("reindex");
+        CommandLineResult reindex = operator.run("reindex");
 
-        assertThat(data.resolve("buckets/00001/healing.json")).content().contains("{\"0\":[]}");
+        assertThat(reindex.out()).as(reindex.err()).contains("rebuilt the indexes");
+        assertThat(record).content().contains(isRecordCorrupt ? "{\"0\":[" : "{\"0\":[]}");
         cluster.start(0);
         cluster.start(2);
         startFaultyNode();
