@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +19,9 @@ final class BucketDirectory {
 
     /** Length of the last frame after a clean shutdown: only a header, which ends in zeros. */
     private static final int FRAME_HEADER_BYTES = 104;
+
+    /** Position of {@code copyOffset} in the head of a compressed file. */
+    private static final int COPY_OFFSET_FIELD = 32;
 
     private final Path data;
     private final Path bucket;
@@ -95,14 +100,30 @@ final class BucketDirectory {
         }
     }
 
-    /** Zeroes a random sector that is full of data, and returns its offset. */
+    /**
+     * Zeroes a random sector that is full of frames, and returns its offset. A compressed file
+     * starts and ends with a copy of its metadata, whose loss affects no read.
+     */
     long zeroSector(Path file) throws IOException {
-        long offset = random.nextLong(contentEnd(file) / BLOCK_BYTES) * BLOCK_BYTES;
+        long start = 0;
+        long end = contentEnd(file);
+        if (isCompressed(file)) {
+            end = metadataCopyOffset(file);
+            start = Files.size(file) - end;
+        }
+        long offset =
+                random.nextLong(Math.ceilDiv(start, BLOCK_BYTES), end / BLOCK_BYTES) * BLOCK_BYTES;
         try (RandomAccessFile access = new RandomAccessFile(file.toFile(), "rw")) {
             access.seek(offset);
             access.write(new byte[BLOCK_BYTES]);
         }
         return offset;
+    }
+
+    private static long metadataCopyOffset(Path compressed) throws IOException {
+        return ByteBuffer.wrap(Files.readAllBytes(compressed))
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .getLong(COPY_OFFSET_FIELD);
     }
 
     /** Truncates a file to half of its length, ignoring trailing zeros. */
