@@ -141,6 +141,7 @@ final class ClusterTest {
             TestCluster.await("it decides again", () -> hasVoters(back, 3));
             cluster.stop(0);
             assertThat(TestCluster.append(back, "order-0", new ExpectedVersion.Exactly(0), null))
+                    .as(cluster::describe)
                     .isInstanceOf(AppendResult.Appended.class);
         }
     }

@@ -606,20 +606,26 @@ public final class Membership {
         return hello != null && hello.room().isScarce();
     }
 
+    /**
+     * Returns the member that represents a node. Only a running process replaces a voter, because
+     * this node may have missed a newer disk of a node that is down (rule M5).
+     */
     private @Nullable Member memberOf(int node, List<Member> voters) {
         if (node == nodeIndex) {
             return new Member(node, identity.incarnation());
         }
         Peer peer = peers.get(node);
-        if (peer != null && isMember(node)) {
-            return new Member(node, peer.hello.incarnation());
+        Member lastSeen =
+                peer != null && isMember(node) ? new Member(node, peer.hello.incarnation()) : null;
+        if (lastSeen != null && isUp(node)) {
+            return lastSeen;
         }
         // A recovered partition would lose its quorum again by adding a lost disk.
         return voters.stream()
                 .filter(voter -> voter.node() == node)
                 .filter(voter -> !lostDisks.members().contains(voter))
                 .findFirst()
-                .orElse(null);
+                .orElse(lastSeen);
     }
 
     /**

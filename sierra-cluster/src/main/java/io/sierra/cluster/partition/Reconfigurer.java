@@ -56,11 +56,13 @@ final class Reconfigurer {
     /**
      * Sets the members to which the leader replicates: the voters, and the joining members if a
      * copy permit is available. Joining members that have never answered may be cloning, so they
-     * give up the permit, but still get heartbeats (rule N6).
+     * give up the permit, but still get heartbeats (rule N6). A new disk joins only after its
+     * predecessor has been removed (rule M5).
      */
     void setMembers(LeaderState leading) {
         List<Member> members = new ArrayList<>(log.configuration().voters());
-        List<Member> joining = target.stream().filter(member -> !members.contains(member)).toList();
+        List<Member> joining =
+                target.stream().filter(member -> !hasVoterOn(member.node())).toList();
         if (joining.isEmpty()) {
             copyPermit.end();
             leading.isCopySuspended = false;
@@ -77,6 +79,10 @@ final class Reconfigurer {
         // The members of a new partition are known to have empty logs.
         leading.setMembers(
                 members, log.configuration().serveFrom() > 0 && isShort() ? 1 : leading.startIndex);
+    }
+
+    private boolean hasVoterOn(int node) {
+        return log.configuration().voters().stream().anyMatch(voter -> voter.node() == node);
     }
 
     private boolean isFirstAnswerOverdue(LeaderState leading, Member member) {

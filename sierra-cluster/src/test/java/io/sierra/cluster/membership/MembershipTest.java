@@ -103,6 +103,19 @@ final class MembershipTest {
         assertThat(membership.targets(voters).get(0)).doesNotContain(new Member(2, 2));
     }
 
+    @Test // rule M5 in replication.md
+    void diskOfStoppedNode_replacesNoVoter() {
+        Membership membership = node(THREE, OF_THREE);
+        hear(membership, 1, 10, THREE, EMPTY);
+        hear(membership, 2, 99, THREE, EMPTY);
+        List<Member> voters = members(0, 1, 2);
+        assertThat(membership.target(0, voters)).contains(new Member(2, 99));
+
+        membership.onGone(2, 1);
+
+        assertThat(membership.target(0, voters)).containsExactlyInAnyOrderElementsOf(voters);
+    }
+
     @Test
     void commonProtocol_isThatOfTheOldestLiveNode() {
         Membership membership = node(THREE, OF_THREE);

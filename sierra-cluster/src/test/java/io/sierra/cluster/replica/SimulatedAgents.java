@@ -10,4 +10,10 @@ public final class SimulatedAgents {
     public static boolean step(List<ReplicaAgent> agents, long nowNanos) {
         return agents.stream().mapToInt(agent -> agent.doWork(nowNanos)).sum() > 0;
     }
+
+    /** Publishes the state of a replica whose leader has changed, as its agent does. */
+    public static void publish(PartitionTable table, int partitionId, PartitionView view) {
+        table.setView(partitionId, view);
+        table.setLeader(partitionId, view.leader());
+    }
 }

@@ -349,6 +349,25 @@ final class ReplicationCounterExamplesTest {
         assertThat(configurationOf(a).voters()).containsExactly(a.member, b.member, c.member);
     }
 
+    @Test // rule M5 in replication.md
+    void newDisk_receivesNothing_untilItsPredecessorIsRemoved() {
+        stage.elect(a, b);
+        stage.exchange(a, b);
+        c.loseDisk(99);
+        c.start(stage.now());
+        a.replica.setTarget(List.of(a.member, b.member, c.member));
+        stage.append(a, 1);
+        for (int i = 0; i < 3; i++) {
+            stage.deliver(a, c);
+            stage.sync(c);
+            stage.deliver(c, a);
+        }
+        assertThat(c.log.size()).isZero();
+
+        stage.exchange(a, c);
+        assertThat(configurationOf(c).voters()).containsExactly(a.member, b.member);
+    }
+
     @Test // counterexample x18 in replication.md
     void wipedDisk_doesNotVote() {
         stage.elect(a, c);

@@ -198,7 +198,8 @@ public final class ClusterManager {
         Resize resize = Resize.read(device, identity);
         this.membership = restoreMembership(identity, layout, resize);
         this.targets =
-                new TargetUpdater(partitioning.partitionCount(), membership, table, replicas);
+                new TargetUpdater(
+                        partitioning.partitionCount(), membership, table, replicas::setTargets);
         this.protocols = new ProtocolAgreement(device);
         this.features = newFeatureAgreement(membership);
         this.topology = new TopologyAgreement(membership, device, zone);

@@ -3,17 +3,21 @@ package io.sierra.cluster.writers.internal.membership;
 import io.sierra.cluster.membership.Membership;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.replica.PartitionTable;
-import io.sierra.cluster.replica.Replicas;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
-/** Passes the target voters to the local replicas, and recomputes only what may have changed. */
+/**
+ * Passes the target voters to the local leaders, and recomputes only what may have changed. A
+ * follower has no target: its published voters may be outdated, so that after an election the
+ * target could name a replaced disk (rule M5).
+ */
 final class TargetUpdater {
     private final int partitionCount;
     private final Membership membership;
     private final PartitionTable table;
-    private final Replicas replicas;
+    private final Consumer<Map<Integer, List<Member>>> receiver;
     private final Map<Integer, List<Member>> targets = new HashMap<>();
 
     /** The voters from which each valid target was computed. */
@@ -22,11 +26,14 @@ final class TargetUpdater {
     private long tableVersion = -1;
 
     TargetUpdater(
-            int partitionCount, Membership membership, PartitionTable table, Replicas replicas) {
+            int partitionCount,
+            Membership membership,
+            PartitionTable table,
+            Consumer<Map<Integer, List<Member>>> receiver) {
         this.partitionCount = partitionCount;
         this.membership = membership;
         this.table = table;
-        this.replicas = replicas;
+        this.receiver = receiver;
     }
 
     /** Records a change of the membership, which may affect any partition. */
@@ -43,9 +50,9 @@ final class TargetUpdater {
         tableVersion = version;
         Map<Integer, List<Member>> changed = new HashMap<>();
         for (int id = 0; id < partitionCount; id++) {
-            List<Member> voters = table.viewOf(id).voters();
+            boolean isLeading = table.leaderOf(id) == membership.identity().nodeIndex();
+            List<Member> voters = isLeading ? table.viewOf(id).voters() : List.of();
             if (!voters.equals(lastVoters.put(id, voters))) {
-                // A node without the log cannot lead, and therefore needs no target.
                 List<Member> target = voters.isEmpty() ? List.of() : membership.target(id, voters);
                 if (!target.equals(targets.put(id, target))) {
                     changed.put(id, target);
@@ -53,7 +60,7 @@ final class TargetUpdater {
             }
         }
         if (!changed.isEmpty()) {
-            replicas.setTargets(changed);
+            receiver.accept(changed);
         }
     }
 }
