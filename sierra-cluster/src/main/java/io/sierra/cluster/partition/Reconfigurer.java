@@ -56,8 +56,8 @@ final class Reconfigurer {
     /**
      * Sets the members to which the leader replicates: the voters, and the joining members if a
      * copy permit is available. Joining members that have never answered may be cloning, so they
-     * give up the permit, but still get heartbeats (rule N6). A new disk joins only after its
-     * predecessor has been removed (rule M5).
+     * give up the permit, but still get heartbeats (rule N6). A new disk joins only after the
+     * removal of its predecessor has been written (rule M5).
      */
     void setMembers(LeaderState leading) {
         List<Member> members = new ArrayList<>(log.configuration().voters());

@@ -374,6 +374,18 @@ public final class KnownPartitions {
                 view.conflict());
     }
 
+    /**
+     * Returns the nodes of a view's voters. A log that this node has copied or inherited may still
+     * list an earlier incarnation of this node, which does not make the node a voter (rule M5).
+     */
+    @Internal
+    public List<Integer> voterNodesOf(PartitionView view) {
+        return view.voters().stream()
+                .filter(voter -> voter.node() != self.node() || voter.equals(self))
+                .map(Member::node)
+                .toList();
+    }
+
     /** Returns the nodes that are voters in at least one partition. */
     @Internal
     public SortedSet<Integer> allVoters() {

@@ -788,7 +788,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                             view.term(),
                             view.confirmedIndex(),
                             isForHere || known.isHere(id) ? view.lastIndex() : -1,
-                            view.voters().stream().map(Member::node).toList(),
+                            known.voterNodesOf(view),
                             wantedNodes,
                             view.leaderChanges()));
         }

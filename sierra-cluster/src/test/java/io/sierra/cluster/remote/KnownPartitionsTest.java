@@ -48,6 +48,16 @@ final class KnownPartitionsTest {
         assertThat(known.isKnown(PARTITION)).isTrue();
     }
 
+    @Test // rule M5 in replication.md
+    void earlierIncarnationOfThisNode_isNotShownAsVoter() {
+        show(3, 5, 0, 1, 2);
+        assertThat(known.voterNodesOf(known.viewOf(PARTITION))).containsExactly(0, 1, 2);
+
+        known.beginIncarnation(new Member(SELF.node(), SELF.incarnation() + 1));
+
+        assertThat(known.voterNodesOf(known.viewOf(PARTITION))).containsExactly(1, 2);
+    }
+
     /** The missing entry may be a tombstone. */
     @Test
     void cloneThatEndsWithAnUncommittedConfiguration_isNotLocalWhileItLags() {
